@@ -79,7 +79,7 @@ function rightsOf(cloud: Cloud, identity: string, { store, storeSettings }: Back
     return `${holder} needs Storage Blob Data Contributor on container ${bucket}${isRestic(store) ? '' : ', and Storage Blob Delegator on its storage account'}`;
   const key = storeSettings?.PERDURE_S3_KMS_KEY;
   return [
-    `${holder} needs s3:ListBucket and ${isRestic(store) ? 's3:GetBucketLocation' : 's3:ListBucketMultipartUploads'} on bucket ${bucket}`,
+    `${holder} needs s3:ListBucket${isRestic(store) ? ' and s3:GetBucketLocation' : ''} on bucket ${bucket}`,
     `s3:GetObject, s3:PutObject, s3:DeleteObject and s3:AbortMultipartUpload on ${objects}`,
     `kms:GenerateDataKey and kms:Decrypt on ${key ?? "the bucket's KMS key, if it has one"}`,
   ].join('; ');

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { wayAround } from './checksums.ts';
+import { verifiesWhileLoading, wayAround } from './checksums.ts';
 
 it('advises the latest restore that does not need a corrupt file', () => {
   const at = (minute) => `2027-01-01T00:0${minute}:00Z`;
@@ -12,4 +12,11 @@ it('advises the latest restore that does not need a corrupt file', () => {
   expect(advice('log-4')).toContain(`--at ${at(3)}`);
   expect(advice('log-3')).toMatch(/: base$/);
   expect(advice('base')).toContain('backup list store');
+});
+
+it('reads a restic backup of a database once, unless it overwrites data', () => {
+  const stored = { backup: { status: { databaseFiles: {} } } };
+  const isLate = (inPlace: boolean, swaps?: object) =>
+    verifiesWhileLoading({ stored, swaps, target: { inPlace, peers: [] } });
+  expect([isLate(false), isLate(true, {}), isLate(true)]).toEqual([true, true, false]);
 });

@@ -26,9 +26,11 @@ function filesOf({ stored, pieces, target }: Planned): readonly Input[] {
  * overwritten by then, in this workload or in another of its application.
  */
 export function verifiesWhileLoading(planned: Planned): boolean {
-  const { context, target, swaps } = planned;
+  const { context, target, swaps, stored } = planned;
   const mayOverwrite = target.inPlace && (!swaps || target.peers.length > 0);
-  return !mayOverwrite && mayLoadDirectly(context, filesOf(planned));
+  // restic checks a database's files as it restores them, so the rest of that backup gains nothing from an earlier check.
+  const hasSnapshot = stored.backup.status.databaseFiles !== undefined;
+  return !mayOverwrite && (hasSnapshot || mayLoadDirectly(context, filesOf(planned)));
 }
 
 /** Verifies the files that have not been verified yet, so that a damaged backup never becomes a database. */

@@ -167,6 +167,7 @@ export async function loadDatabaseFiles(run: DatabaseRun): Promise<void> {
     .map(({ name: volume, persistentVolumeClaim }) => ({ volume, claim: persistentVolumeClaim?.claimName ?? '' }));
   await withMovers(run, async (movers) => {
     const mover = await movers.start({ mounts, readOnly: false, node: loader.spec.nodeName });
+    context.report({ kind: 'waiting', reason: 'restic is restoring the files' });
     await loadSnapshot(mover, snapshot, volumes, verify && target.test).catch(
       failedTo(context, "the database's files could not be loaded"),
     );

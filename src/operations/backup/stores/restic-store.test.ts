@@ -59,3 +59,26 @@ it.skipIf(!hasRestic)('trusts neither its cache nor an incomplete listing', { ti
   await expect(later.remove('db', ['data'])).rejects.toThrow('could not list every snapshot');
   expect(later.listingError()).toBeDefined();
 });
+
+it('reads each description once, and takes a lock for manifests only after a failure', async () => {
+  const names = ['db-20270101t000000z', 'db-20270102t000000z'];
+  const snapshots = names.flatMap((name, index) =>
+    ['backup', 'manifests'].map((file) => ({ id: file + index, tags: [`backup=${name}`, `file=${file}.yaml`] })),
+  );
+  const script = `#!/bin/sh
+    echo "$*" >>"$0.log"
+    case $* in snapshots*) echo '${JSON.stringify(snapshots)}' ;; *manifests1*--no-lock*) exit 1 ;; *) echo "$*" ;; esac`;
+  const program = join(folder, 'restic');
+  writeFileSync(program, script, { mode: 0o755 });
+  const store = new ResticStore(folder, { ...env(), PERDURE_RESTIC: program });
+  const reads = () =>
+    readFileSync(`${program}.log`, 'utf8')
+      .match(/backup\d/g)
+      .sort();
+  expect(await text(store.read(names[0], 'backup.yaml'))).toContain('backup0');
+  await expect.poll(reads).toContain('backup1');
+  expect(await text(store.read(names[1], 'backup.yaml'))).toContain('backup1');
+  expect(reads()).toEqual(['backup0', 'backup1']);
+  expect(await text(store.read(names[0], 'manifests.yaml'))).toContain('--no-lock');
+  expect(await text(store.read(names[1], 'manifests.yaml'))).not.toContain('--no-lock');
+});

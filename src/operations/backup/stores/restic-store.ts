@@ -1,5 +1,5 @@
 import { Readable } from 'node:stream';
-import { text } from 'node:stream/consumers';
+import { buffer, text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Environment } from '../../../client/http-proxy-url.ts';
 import type { MoverAccess } from '../../movers/mover.ts';
@@ -10,6 +10,7 @@ import { resticErrors, resticPattern } from './restic-output.ts';
 import { type BackupStore, DESCRIPTION, type Draft, type Repository } from './store.ts';
 
 const TAG = 'perdure';
+const MANIFESTS = 'manifests.yaml';
 /** Each run of restic spends half a second deriving its key, so a listing is reused for this long. */
 const FRESH_MS = 5000;
 const LOCK_WAIT_MS = 10 * 60_000;
@@ -46,12 +47,19 @@ function entryOf({ id, hostname: host, tags = [], summary }: Listed): Entry {
 const newestIn = (entries: readonly Entry[], name: string, file: string): Entry | undefined =>
   entries.filter((each) => each.name === name && each.file === file).sort((a, b) => b.revision - a.revision)[0];
 
+/** The description of the workload's next backup. Callers read all in order, so two runs of restic can overlap. */
+function descriptionAfter(entries: readonly Entry[], name: string): Entry | undefined {
+  const workload = NAME.exec(name)?.[1];
+  const next = workload && entries.find((each) => each.name > name && NAME.exec(each.name)?.[1] === workload);
+  return next ? newestIn(entries, next.name, DESCRIPTION) : undefined;
+}
+
 /** Keeps each file of a backup as a snapshot with the tags `perdure`, `backup=NAME` and `file=FILE`. */
 export class ResticStore implements BackupStore, Repository {
   readonly repository: Repository = this;
   readonly #address: string;
   readonly #env: Environment;
-  readonly #descriptions = new Map<string, Buffer>();
+  readonly #descriptions = new Map<string, Promise<Buffer>>();
   #entries: readonly Entry[] = [];
   #listedAt = Number.NEGATIVE_INFINITY;
   #exists = false;
@@ -119,6 +127,19 @@ export class ResticStore implements BackupStore, Repository {
     } finally {
       await output.return(undefined);
     }
+  }
+
+  /** Taking a lock costs more than the read, so it is taken only after a failure, which a `prune` may have caused. */
+  #readSmall(id: string, file: string): Promise<Buffer> {
+    const args = ['dump', id, `/${file}`];
+    return buffer(this.#stream([...args, '--no-lock'])).catch(() => buffer(this.#readLocked(...args)));
+  }
+
+  #description(id: string): Promise<Buffer> {
+    const reading = this.#descriptions.get(id) ?? buffer(this.#stream(['dump', '--no-lock', id, `/${DESCRIPTION}`]));
+    this.#descriptions.set(id, reading);
+    reading.catch(() => this.#descriptions.delete(id));
+    return reading;
   }
 
   async #load(maxAgeMs = FRESH_MS): Promise<readonly Entry[]> {
@@ -191,10 +212,11 @@ export class ResticStore implements BackupStore, Repository {
 
   async *read(name: string, file: string): AsyncGenerator<Buffer> {
     const { id } = await this.#find(name, file);
+    if (file === MANIFESTS) return yield await this.#readSmall(id, file);
     if (file !== DESCRIPTION) return yield* this.#readLocked('dump', id, `/${file}`);
-    if (!this.#descriptions.has(id))
-      this.#descriptions.set(id, Buffer.from(await this.#run('dump', '--no-lock', id, `/${file}`)));
-    yield this.#descriptions.get(id)!;
+    const next = descriptionAfter(this.#entries, name);
+    if (next !== undefined) void this.#description(next.id);
+    yield await this.#description(id);
   }
 
   async sizeOf(name: string, file: string): Promise<number> {
