@@ -1,15 +1,7 @@
 // The ends of an --in-cluster Job. tests/sequences runs real operations as Jobs.
 import { readFileSync } from 'node:fs';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import {
-  
-  CONFIG_MAPS,
-  JOBS,
-  PODS,
-  
-  SECRETS,
-  SERVICE_ACCOUNTS,
-} from '../../src/client/resources.ts';
+import { CONFIG_MAPS, JOBS, PODS, SECRETS, SERVICE_ACCOUNTS } from '../../src/client/resources.ts';
 import { contextOf } from '../../src/operations/base/context.ts';
 import { inCluster } from '../../src/operations/jobs/in-cluster.ts';
 import { readRecord, revoke } from '../../src/operations/jobs/record.ts';
@@ -177,7 +169,9 @@ it.each([
 
   const get = (resource, name: string) => cluster.client.get({ ...resource, namespace }, name);
   const grants = async () =>
-    (await cluster.client.list({ group: 'rbac.authorization.k8s.io', version: 'v1', resource: bindings })).items.filter(({ subjects }) => subjects?.[0].name === account);
+    (await cluster.client.list({ group: 'rbac.authorization.k8s.io', version: 'v1', resource: bindings })).items.filter(
+      ({ subjects }) => subjects?.[0].name === account,
+    );
   const { metadata, spec } = (await get(JOBS, 'job')).spec.template;
   expect(metadata.labels).toMatchObject(podLabels);
   expect(spec).toMatchObject({

@@ -54,9 +54,7 @@ export function accessFields(order: Order, entries: Variables | null, own: Varia
   if (identity !== undefined && providerOf(store) === 'azure' && lacks(/^AZURE_(STORAGE_|ACCOUNT_NAME)/))
     throw new OperationError(`the Jobs need the name of the storage account. Set ${settingNamesOf(store)[0]}`);
   // A value that is a path names a file in the Jobs' own image.
-  const files = Object.entries(entries ?? {}).filter(
-    ([name, value]) => FILE_VARIABLES.has(name) && !PATH.test(value),
-  );
+  const files = Object.entries(entries ?? {}).filter(([name, value]) => FILE_VARIABLES.has(name) && !PATH.test(value));
   return {
     ...(files.length > 0 && { credentialFiles: files.map(([name]) => name) }),
     ...(settings.length > 0 && { storeSettings: Object.fromEntries(settings) }),
