@@ -60,7 +60,7 @@ describe.skipIf(!canRun || !hasPostgres || s3Lacks !== null)('the recovery pages
   }
   async function type({ home, perdure }: Site, command: string): Promise<string> {
     const PATH = [join(root, 'bin'), dirname(kubectl.path), process.env.PATH].join(':');
-    const env = { ...s3.env, PATH, KUBECONFIG: perdure.kubeconfig };
+    const env = { AWS_CA_BUNDLE: '', ...s3.env, PATH, KUBECONFIG: perdure.kubeconfig };
     const running = start(['sh', '-c', `cd "$0" && ${command}`, home], { env });
     const { ms, output } = await running.done;
     say(`$ ${command}   # ${Math.round(ms / 1000)} s\n${output}`);

@@ -68,6 +68,17 @@ describe.skipIf(!existsSync(PROGRAM))('PostgreSQL', () => {
     });
   });
 
+  it('finds a damaged page that the server is told to read past', () => {
+    server.ask('create table torn (n int); alter database postgres set zero_damaged_pages = on');
+    onTestFinished(() => void server.ask('drop table torn; alter database postgres reset zero_damaged_pages'));
+    writeFileSync(
+      `${server.data}/${server.ask("select pg_relation_filepath('torn')").trim()}`,
+      Buffer.alloc(8192, 'x'),
+    );
+    expect(server.count().find(({ name }) => name.endsWith('.torn')).unread).toBe(true);
+    expect(amcheck).toThrow('is corrupt');
+  });
+
   it('saves a data directory whose lost+found it may not read', async () => {
     mkdirSync(`${server.data}/lost+found`, { mode: 0 });
     onTestFinished(() => rmdirSync(`${server.data}/lost+found`));

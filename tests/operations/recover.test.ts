@@ -7,6 +7,7 @@ import { contextOf, pause } from '../../src/operations/base/context.ts';
 import { backup, planRecover, recover, restore, withStore } from '../../src/operations/index.ts';
 import { confirmSilence, lastWriteOf, nextWriteBy } from '../../src/operations/protect/source-silence.ts';
 import { resources, startCluster, type TestCluster } from '../../src/testing/index.ts';
+import { keyFileWith } from '../rig/backups/keys.ts';
 import { KEY_FILE } from '../rig/backups/site.ts';
 import { statefulSet } from '../rig/simulated/scenario.ts';
 
@@ -123,6 +124,12 @@ it('replaces a database that Git has installed only with --in-place, and only on
   expect((await run(options)).warnings.join()).toContain('--source-is-gone');
   expect((await run({ ...options, sourceIsGone: true })).restored).toBeNull();
   await expect(save()).rejects.toThrow('--take-over');
+});
+
+it('warns if the new backups would have fewer recipients', async () => {
+  await save(source, { keyFile: keyFileWith(0, 1) });
+  const { warnings } = await run({ sourceIsGone: true, keyFile: keyFileWith(0) }, planRecover);
+  expect(warnings.join()).toContain('other recipients');
 });
 
 it('does not take a running database for a lost one', async () => {

@@ -230,6 +230,11 @@ export class Oracle {
     if (code.startsWith('Other') && !hasOtherDatabase) this.fail('history-broken', `retention holds ${name}: ${code}`);
   }
 
+  /** Retention has counted from a backup that cannot be restored. */
+  prunedForRotten(deleted) {
+    if (deleted.length > 0) this.fail('destroyed', `${deleted} went in favour of a corrupt backup`);
+  }
+
   /** A log run has reported windows, which a reading of the whole store must confirm. */
   reported(windows, surveyed) {
     if (JSON.stringify(windows) !== JSON.stringify(surveyed))

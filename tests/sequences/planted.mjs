@@ -20,6 +20,11 @@ export const PLANTED = {
     'histories.twinsOf(history)',
     '[]',
   ]),
+  'old-read-back': bug('retention trusts a backup that has rotted', after('hasLog', '"prune"'), [
+    'backup/retention/prune.ts',
+    'existed && deletesData',
+    'false && deletesData',
+  ]),
   'second-writer': bug('a source that was replaced ships its log', after('hasLog', 'outlive'), [
     'backup/backup-log.ts',
     'await checkNotReplaced(store, set);',

@@ -149,7 +149,12 @@ type Order = DestinationOptions &
   Pick<BackupOptions, 'namespace' | 'name' | 'takeOver'>;
 
 /** Applies retention to the backups that `newest` replaces. */
-async function applyRetention(context: Context, store: BackupStore, newest: Backup, options: Order): Promise<Pruned> {
+async function applyRetention(
+  context: Context,
+  store: BackupStore,
+  { existed, ...newest }: Backup & Pick<BackupResult, 'existed'>,
+  options: Order,
+): Promise<Pruned> {
   const { namespace, name } = options;
   const rules = rulesOf(options)!;
   context.report({ kind: 'step', step: 'prune', description: 'delete old backups' });
@@ -157,7 +162,9 @@ async function applyRetention(context: Context, store: BackupStore, newest: Back
   if (clusterTime !== undefined && isFromFuture(newest, clusterTime))
     context.warn(`this host's clock is ahead, so retention uses the API server's time, ${rfc3339(clusterTime)}`);
   // An existing backup may be from an earlier release, and record no owner.
-  const pruned = await prune(store, owned(newest, ownershipOf(options.owner)), rules, clusterTime);
+  const pruned = await prune(store, owned(newest, ownershipOf(options.owner)), rules, clusterTime, {
+    existed: existed === true,
+  });
   for (const warning of retentionWarnings(pruned.retention)) context.warn(warning);
   for (const wanted of rules.acceptChanges ?? [])
     if (!pruned.retention.backups.some((each) => each.name === wanted))
@@ -226,7 +233,7 @@ export async function takeBackup(
     } catch (error) {
       const newest = hasRules && !freed && isStoreFull(error) && (await newestOf(context, store, subject, own));
       if (!newest) throw error;
-      freed = await applyRetention(context, store, newest.backup, options).catch(
+      freed = await applyRetention(context, store, { ...newest.backup, existed: true }, options).catch(
         failedTo(context, `${(error as Error).message}. Retention then failed too`),
       );
       if (freed.deleted.length + freed.deletedLogPieces === 0) throw error;

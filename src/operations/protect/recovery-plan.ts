@@ -2,6 +2,8 @@
 
 import { parseTime } from '../../base/time.ts';
 import type { KubeObject } from '../../schema/object.ts';
+import { readKeys } from '../backup/age/keys.ts';
+import { keyIdsOf } from '../backup/history/keys.ts';
 import { piecesOfLog } from '../backup/log-pieces.ts';
 import type { RestoreOptions } from '../backup/restore/plan.ts';
 import { backsUp, type SavedSchedule, savedSchedules } from '../backup/saved-schedules.ts';
@@ -86,6 +88,17 @@ async function silenceOf(
   return deadline === null ? null : { before, deadline };
 }
 
+/** The Secret that this command creates has the keys of its own key file, which need not be those of the lost Secret. */
+function warnOfOtherKeys({ warn }: Context, { backup }: StoredBackup, keyFile: string | undefined): void {
+  const { keyIds: before } = backup.spec;
+  if (keyFile === undefined || before === undefined) return;
+  const now = keyIdsOf(readKeys(keyFile).recipients);
+  if (now.join() !== before.join())
+    warn(
+      `the backup is encrypted for the keys ${before.join(', ')}, but ${keyFile} has ${now.join(', ')}. A missing key Secret is created from that file, so add any other recipients to it, and remove retired keys`,
+    );
+}
+
 const advising =
   (advice: string) =>
   (error: Error): never => {
@@ -115,6 +128,7 @@ export async function planRecovery(context: Context, options: RecoverOptions): P
   const source = stored.store.address('').replace(/\/+$/, '');
   const all = (await schedulesInLog(stored, keyFile)) ?? savedSchedules(workload);
   const saved = chooseSchedule(all, source, namespace);
+  warnOfOtherKeys(context, stored, keyFile);
   const common = { stored, choice, isRestored: found.restored !== undefined };
   const unknown = `the store does not show whether ${namespace}/${subject.name} still backs up into it from another cluster`;
   if (existing !== undefined) {

@@ -17,7 +17,7 @@ export interface Verdict {
 function unfinishedRuns({ tasks }: ScheduleStatus, wanted: readonly Task[]): readonly string[] {
   return wanted.flatMap((task) => {
     const { job, dueAt, holdUp, created } = tasks?.[task]?.active ?? {};
-    if (holdUp !== undefined) return `Job ${job} is stuck, because ${holdUp.why}`;
+    if (holdUp !== undefined) return `Job ${job} has not ended, and ${holdUp.why}`;
     return created ? `Job ${job}, which was due at ${dueAt}, has not ended` : [];
   });
 }

@@ -43,6 +43,7 @@ export function holdUpOf(pods: readonly Pod[]): HoldUp | undefined {
   const pod = pods.find((each) => each.status.phase !== 'Failed');
   if (pod === undefined) return notRunning('it has no pod');
   const { metadata, spec, status } = pod;
+  if (status.phase === 'Succeeded') return undefined;
   const condition = (type: string) => status.conditions?.find((each) => each.type === type);
   if (!spec.nodeName) return notRunning(`pod ${metadata.name} has no node`, condition('PodScheduled')?.message);
   const containers = [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])];

@@ -98,7 +98,7 @@ export const WAYS: Record<string, [stop: (kube: Kube) => Promise<unknown>, cause
   'no-account': [(kube) => kube.ok(['delete', 'serviceaccount', 'backups']), /serviceaccount .*backups.* not found/],
   'no-key': [(kube) => patch(kube, { spec: { encryptionKey: { secret: 'age' } } }), /secret .*age.* not found/],
   'dead-webhook': [(kube) => kube.apply(deadWebhook(kube)), /jobs\.example\.com/],
-  'hung-store': [hangStore, /has not ended|no progress/],
+  'hung-store': [hangStore, /, has not ended|no progress/],
   'half-deleted': [
     async (kube) => {
       await patch(kube, { metadata: { finalizers: ['example.com/hold'] } });

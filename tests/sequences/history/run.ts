@@ -11,7 +11,7 @@ import { NAMESPACE as namespace } from '../database.ts';
 import { Process } from '../process.ts';
 import { Scene } from '../scene.ts';
 import { loadLog, replay, timeText } from './model.ts';
-import { addNamesake, addReplacement, damage, NAMESAKE, namesIn, rowsIn, viewOf } from './store.ts';
+import { addNamesake, addReplacement, damage, NAMESAKE, namesIn, rot, rowsIn, viewOf } from './store.ts';
 
 const RULES = [
   { owner: 'schedule/hourly', keep: 1 },
@@ -143,7 +143,18 @@ class HistorySequence {
         this.oracle.retained(metadata.name, Date.parse(status.endedAt), before.windows, after);
   }
 
-  prune = (step) => this.backup(step, { pruneOnly: true });
+  /** Sometimes the newest backup has rotted without changing its size. It is repaired afterwards, as no window can show that. */
+  async prune(step) {
+    if (step.fault || step.pick % 3 === 0) return this.backup(step, { pruneOnly: true });
+    const { store } = this.scene;
+    const { result } = await this.backup(step, { keep: 100 });
+    const repair = result && rot(store, result.metadata.name);
+    const outcome = await this.backup(step, { pruneOnly: true, keep: 1, keepForMs: undefined });
+    if (repair) this.oracle.prunedForRotten(outcome.result?.deleted ?? []);
+    repair?.();
+    return outcome;
+  }
+
   volumes = (step) => this.backup(step, { volumes: 'only' });
   recreate = (step) => new Process(this.scene, step).run(commandOf({ ...step, pick: 2 }, this.scene)({}));
 

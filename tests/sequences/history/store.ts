@@ -46,6 +46,14 @@ export function damage(store, pick) {
   return name;
 }
 
+/** Returns a function that undoes it. */
+export function rot(store, name) {
+  const path = dataPathOf(store, name);
+  const bytes = store.files.get(path);
+  store.files.set(path, Buffer.concat([bytes.subarray(0, -1), Buffer.of(bytes.at(-1) === 32 ? 10 : 32)]));
+  return () => store.files.has(path) && store.files.set(path, bytes);
+}
+
 /** Adds a backup of a workload with the same name in another namespace, or in another cluster. */
 export function addNamesake(store, now, isInOtherCluster) {
   const [original] = namesIn(store, /^db-\d/);

@@ -77,7 +77,7 @@ export async function checkChecksums(run: Run): Promise<void> {
 export function wayAround({ address }: CorruptBackup, base: StoredBackup, pieces: readonly StoredBackup[]): string {
   const index = pieces.findIndex((piece) => piece.address === address);
   if (index < 0)
-    return `a restore by the workload's name now uses an earlier backup, if its log reaches as far. See: perdure backup list ${base.store.address('')}`;
+    return `a restore by the workload's name now uses an earlier backup, if there is one whose log reaches as far. See: perdure backup list ${base.store.address('')}`;
   const time = pieces[index - 1]?.backup.status.log?.time;
   return time !== undefined && isLater(time, base.backup.status.endedAt)
     ? `to replay the log up to the corrupt piece, pass --at ${time}`

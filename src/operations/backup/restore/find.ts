@@ -76,7 +76,11 @@ export async function doubtsAbout(
       isLater(each.status.holdsUntil, backup.status.holdsUntil) &&
       !isLater(each.status.holdsUntil, at),
   );
+  const verified = own?.find(({ status }) => status.verifiedAt !== undefined && status.testFailedAt === undefined);
   return [
+    backup.status.testFailedAt &&
+      verified &&
+      `the last backup that passed a test is ${verified.metadata.name}. To restore that one, name it`,
     takeover && `another database replaced this one at ${takeover.time}, and its writes are not restored`,
     damaged && `the newer backup ${damaged.metadata.name} has lost some of its files, and cannot be used`,
     rival &&

@@ -1,6 +1,7 @@
 import { ENTRY } from '../description.ts';
 import type { Backup } from '../format.ts';
 import { piecesIn } from '../log-pieces.ts';
+import { checkStoredFiles } from '../stored.ts';
 import { ACCEPTED, type BackupStore, isAddedLater } from '../stores/store.ts';
 import {
   decideRetention,
@@ -57,14 +58,33 @@ const remnantsIn = ({ taken, listing }: RetentionFacts): readonly string[] =>
       : [],
   );
 
-/** Applies retention to the earlier backups of the same workload or application as this backup. */
+/** Reads all the data of the backup that retention counts from, because damage need not change a file's size. */
+async function withDataRead(store: BackupStore, facts: RetentionFacts): Promise<RetentionFacts> {
+  try {
+    for (const each of facts.taken.workloads ?? []) await checkStoredFiles(store, each.metadata.name, each);
+    return facts;
+  } catch {
+    // The plan then says that the backup is not known to be intact.
+    return { ...facts, taken: { ...facts.taken, isWhole: false } };
+  }
+}
+
+const deletesData = ({ backups, logPieces }: RetentionPlan): boolean =>
+  logPieces.length > 0 || backups.some(({ reason }) => reason === 'Outdated');
+
+/**
+ * Applies retention to the earlier backups of the same workload or application as this backup. If that `existed` before
+ * this command, its read-back is old, and it must prove itself again.
+ */
 export async function prune(
   store: BackupStore,
   taken: Backup,
   rules: RetentionRules,
   clusterTime: number | undefined,
+  { existed = false } = {},
 ): Promise<Pruned> {
-  const facts = await readFacts(store, await candidateOf(store, taken), clusterTime);
+  const listed = await readFacts(store, await candidateOf(store, taken), clusterTime);
+  const facts = existed && deletesData(decideRetention(listed, rules)) ? await withDataRead(store, listed) : listed;
   const plan = decideRetention(facts, rules);
   const named = (wanted: RetentionReason): string[] =>
     plan.backups.flatMap(({ name, reason }) => (reason === wanted ? name : []));

@@ -29,6 +29,7 @@ import schemasSql from './schemas.sql?raw' with { type: 'text' };
 import source from './source.sh?raw' with { type: 'text' };
 import startSql from './start-backup.sql?raw' with { type: 'text' };
 import stopSql from './stop-backup.sql?raw' with { type: 'text' };
+import strictPagesSql from './strict-pages.sql?raw' with { type: 'text' };
 import survey from './survey.sh?raw' with { type: 'text' };
 import surveyDatabaseSql from './survey-database.sql?raw' with { type: 'text' };
 import surveyServerSql from './survey-server.sql?raw' with { type: 'text' };
@@ -109,7 +110,7 @@ export const postgresqlBackup: BackupProfile = {
     excludeNames: ['pgsql_tmp*', 'pg_internal.init*'],
   },
   count: inServer(
-    ['STATE=$1 CHECKSUMS=$2', CONVENTIONS, assign('COUNT_SQL', schemasSql + countSql), count],
+    ['STATE=$1 CHECKSUMS=$2', CONVENTIONS, assign('COUNT_SQL', strictPagesSql + schemasSql + countSql), count],
     '{state}',
     '{checksums}',
   ),
@@ -118,7 +119,11 @@ export const postgresqlBackup: BackupProfile = {
   read: inServer(['pg_dumpall -w']),
   checks: [
     { name: 'pg_verifybackup', stage: 'files', command: onFiles([programs, verifyFiles]) },
-    { name: 'amcheck', stage: 'server', command: inServer([assign('AMCHECK_SQL', schemasSql + amcheckSql), amcheck]) },
+    {
+      name: 'amcheck',
+      stage: 'server',
+      command: inServer([assign('AMCHECK_SQL', strictPagesSql + schemasSql + amcheckSql), amcheck]),
+    },
   ],
   durableWrite: inServer([durableWrite]),
   query: inServer([QUERY], '{query}', '{database}'),
