@@ -132,6 +132,17 @@ it('warns if the new backups would have fewer recipients', async () => {
   expect(warnings.join()).toContain('other recipients');
 });
 
+it('does not let an earlier copy replace a source that went on, until it has the later data', async () => {
+  await run({}, restore);
+  await source.operate((context) => pause(contextOf(context), 60_000));
+  await target.operate((context) => pause(contextOf(context), 120_000));
+  await save();
+  const [, history] = await run({ sourceIsGone: true }).catch(({ message }) => /--history (\w+)/.exec(message));
+  await run({ inPlace: true, safetyCopy: false, history }, restore);
+  await run({ sourceIsGone: true });
+  await expect(save()).rejects.toThrow('--take-over');
+});
+
 it('does not take a running database for a lost one', async () => {
   await expect(source.operate((context) => recover({ ...choice(), inPlace: true }, context))).rejects.toThrow(
     'not lost',

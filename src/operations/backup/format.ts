@@ -124,6 +124,8 @@ export interface BackupStatus extends Measured {
 
 export interface Lineage {
   readonly restoredAt: string;
+  /** When the restore began. It has nothing that the source stored later. Absent in earlier releases. */
+  readonly readAt?: string;
   /** Maps the UIDs of the restored workload and its claims to those with which their history began. */
   readonly origins: Readonly<Record<string, string>>;
 }

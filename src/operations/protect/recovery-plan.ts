@@ -80,9 +80,9 @@ async function silenceOf(
   // A claim is in this cluster, where the restore itself finds out whether the source exists.
   if (stored.address.startsWith('pvc:')) return undefined;
   const before = await lastWriteOf(stored, restored?.uid);
-  if (restored !== undefined && before.time > restored.time && !sourceIsGone)
+  if (restored !== undefined && before.time > restored.time)
     throw new OperationError(
-      `the source has written to the store since it was restored here. If it is gone now, and you do not need those writes, pass --source-is-gone. ${TO_REHEARSE}`,
+      `the source has written to the store since it was restored here, so this database may lack its last writes. To get them, restore with --in-place --history ${before.history} instead of --protect, and then repeat this command. To keep this data instead, run "perdure backup" with --take-over, and then "perdure protect". ${TO_REHEARSE}`,
     );
   const deadline = sourceIsGone ? 0 : nextWriteBy(before, spec, clock.now());
   return deadline === null ? null : { before, deadline };

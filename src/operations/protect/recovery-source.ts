@@ -65,7 +65,7 @@ export async function recoverySourceOf(context: Context, options: RestoreOptions
   if (isRestoredFrom(own) && (!hasOwnBackups || histories.relativesOf(own).flat().some(isUnmarked)))
     return {
       ...source,
-      restored: { uid, time: parseTime(lineageOf(live)?.restoredAt ?? live.metadata.creationTimestamp) },
+      restored: { uid, time: parseTime(lineageOf(live)?.readAt ?? live.metadata.creationTimestamp) },
     };
   if (hasOwnBackups)
     throw new OperationError(

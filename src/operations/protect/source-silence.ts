@@ -4,7 +4,7 @@
 import { parseTime, rfc3339 } from '../../base/time.ts';
 import { describedIn } from '../backup/description.ts';
 import type { Backup } from '../backup/format.ts';
-import { namesakesOf } from '../backup/history/histories.ts';
+import { historyIdOf, namesakesOf } from '../backup/history/histories.ts';
 import { Histories } from '../backup/history/rivals.ts';
 import { piecesOfLog } from '../backup/log-pieces.ts';
 import { byAge } from '../backup/retention.ts';
@@ -25,6 +25,8 @@ export const TO_REHEARSE =
 export interface LastWrite {
   readonly time: number;
   readonly hasLog: boolean;
+  /** The ID of the history that has it. */
+  readonly history?: string;
 }
 
 async function lastWriteAmong(store: BackupStore, own: readonly Backup[]): Promise<LastWrite> {
@@ -33,7 +35,7 @@ async function lastWriteAmong(store: BackupStore, own: readonly Backup[]): Promi
   const last = base && (await piecesOfLog(store, base)).at(-1);
   const piece = last && (await describedIn(store, last.name).catch(() => undefined));
   const times = [newest, piece ?? newest].map(({ status }) => parseTime(status.holdsUntil));
-  return { time: Math.max(...times), hasLog: piece !== undefined };
+  return { time: Math.max(...times), hasLog: piece !== undefined, history: historyIdOf(newest) };
 }
 
 /** Looks at every workload that goes back to the backup's database, except for `heir`, the UID of the restored one. */

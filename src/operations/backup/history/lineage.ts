@@ -10,10 +10,15 @@ import type { Backup, Lineage } from '../format.ts';
 
 /** An annotation that was copied with a manifest lacks the new workload's UID, and is ignored. */
 export function lineageOf(set: Pick<KubeObject, 'metadata'>): Lineage | undefined {
-  const { restoredAt = '', origins } =
-    parsedObject<Lineage>(set.metadata.annotations?.[LINEAGE_ANNOTATION] ?? '') ?? {};
+  const {
+    restoredAt = '',
+    readAt,
+    origins,
+  } = parsedObject<Lineage>(set.metadata.annotations?.[LINEAGE_ANNOTATION] ?? '') ?? {};
   const isOwn = isRecord(origins) && typeof origins[lastingUid(set) ?? ''] === 'string';
-  return isOwn && parseTime(restoredAt) > 0 ? { restoredAt, origins } : undefined;
+  return isOwn && parseTime(restoredAt) > 0
+    ? { restoredAt, ...(typeof readAt === 'string' && { readAt }), origins }
+    : undefined;
 }
 
 /** The UID with which the history of a backup's workload, or of one of its claims, began. */

@@ -52,7 +52,10 @@ export function warnOfUnsaved({ context }: Run): void {
 }
 
 /** Marks a workload that has taken its source's place, so that its backups continue the same history. */
-export async function continueHistory({ context, target, stored: { backup } }: Omit<Run, 'journal'>): Promise<void> {
+export async function continueHistory(
+  { context, target, stored: { backup } }: Omit<Run, 'journal'>,
+  readAt: string,
+): Promise<void> {
   const { client, clock } = context;
   const { namespace, set, test } = target;
   const { statefulSet: name, uid } = backup.spec;
@@ -64,7 +67,7 @@ export async function continueHistory({ context, target, stored: { backup } }: O
     const claims = Object.entries(claimUidsOf(set, await claimsIn(context, namespace)));
     const pairs = [[lastingUid(live), uid], ...claims.map(([claim, now]) => [now, before[claim]])];
     const origins = Object.fromEntries(pairs.flatMap(([now, old]) => (old ? [[now, originIn(backup, old)]] : [])));
-    const annotations = { [LINEAGE_ANNOTATION]: JSON.stringify({ restoredAt: rfc3339(clock.now()), origins }) };
+    const annotations = { [LINEAGE_ANNOTATION]: JSON.stringify({ restoredAt: rfc3339(clock.now()), readAt, origins }) };
     await client.patch(workloads, name, 'merge', { metadata: { annotations } });
   } catch (error) {
     context.warn(`the restore could not be recorded (${(error as Error).message}), so retention will report a change`);

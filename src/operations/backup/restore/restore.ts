@@ -222,7 +222,7 @@ async function execute(context: Context, request: Request, plans: readonly Plan[
     }
     throw error;
   }
-  for (const { run } of plans) await continueHistory(run);
+  for (const { run, state } of plans) await continueHistory(run, state.startedAt);
   if (!test && request.undoes === undefined) await context.job?.complete(completionOf(request, executions));
   const results: RestoreResult[] = [];
   for (const each of executions.toReversed()) results.unshift(await each.finish());
