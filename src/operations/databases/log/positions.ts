@@ -37,6 +37,14 @@ async function markLog(member: LogLeader, command: readonly string[]): Promise<M
   return said as unknown as Mark;
 }
 
+/** A run that was stuck may have read from a member that has been restored or rolled back since its mark. */
+async function checkSameLog(member: LogLeader, log: LogCommands, piece: LogSpan, { started }: Mark): Promise<void> {
+  if ((await withDigest(member, log, piece)).digest === piece.digest) return;
+  // A busy server may only have dropped that log by now.
+  if ((await markLog(member, log.mark)).started !== started)
+    throw new Error(`${member.name} restarted with another log during the run`);
+}
+
 async function ship<Saved>(member: LogLeader, archive: LogArchive<Saved>, log: LogCommands): Promise<Saved> {
   const { base, span, backups, pieces, origins, unit, readSpan, warn } = archive;
   const mark = await markLog(member, log.mark);
@@ -67,11 +75,11 @@ async function ship<Saved>(member: LogLeader, archive: LogArchive<Saved>, log: L
   return archive.write({
     span: piece,
     content: { command: log.save, values: range, expectedBytes: to - from },
-    finish: async () => ({
-      log: piece,
-      reasons: await inspect(origins.piece, from),
-      reasonsSinceBase: () => inspect(origins.base, span.from),
-    }),
+    async finish() {
+      const reasons = await inspect(origins.piece, from);
+      await checkSameLog(member, log, piece, mark);
+      return { log: piece, reasons, reasonsSinceBase: () => inspect(origins.base, span.from) };
+    },
   });
 }
 
