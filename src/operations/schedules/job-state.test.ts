@@ -16,6 +16,7 @@ const pod = (container, ready = 'False', containersReady = ready) => ({
 it.each([
   ['works', pod({}, 'True'), undefined],
   ['has a sidecar that is not ready', pod({}), undefined],
+  ['has just ended', pod({ ready: false, state: { terminated: { exitCode: 0 } } }), undefined],
   ['has a stale heartbeat', pod({ ready: false }), 'Silent'],
   ['is on a dead node', pod({}, 'False', 'True'), 'NotRunning'],
   ['cannot start', pod({ ready: false, state: { waiting: {} } }), 'NotRunning'],

@@ -43,13 +43,17 @@ export function holdUpOf(pods: readonly Pod[]): HoldUp | undefined {
   const pod = pods.find((each) => each.status.phase !== 'Failed');
   if (pod === undefined) return notRunning('it has no pod');
   const { metadata, spec, status } = pod;
-  if (status.phase === 'Succeeded') return undefined;
+  // The Job is about to end, or to get another pod.
+  if (exitOf(pod) !== undefined && !isLost(pod)) return undefined;
   const condition = (type: string) => status.conditions?.find((each) => each.type === type);
   if (!spec.nodeName) return notRunning(`pod ${metadata.name} has no node`, condition('PodScheduled')?.message);
   const containers = [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])];
   const own = containers.find(({ name }) => name === JOB_CONTAINER);
   // If a node stops responding, only the Ready condition of its pods changes.
-  const isCutOff = condition('Ready')?.status === 'False' && condition('ContainersReady')?.status === 'True';
+  const isCutOff =
+    !spec.readinessGates?.length &&
+    condition('Ready')?.status === 'False' &&
+    condition('ContainersReady')?.status === 'True';
   if (isCutOff || isLost(pod) || own?.state?.running === undefined) {
     const [waiting] = containers.flatMap(({ state }) => state?.waiting ?? []);
     return notRunning(
