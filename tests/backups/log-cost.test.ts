@@ -7,6 +7,7 @@ import { chainAfter } from '../../src/operations/backup/history/links.ts';
 import { hasPostgres, postgres } from '../rig/backups/postgres.ts';
 import { canRun, Site } from '../rig/backups/site.ts';
 import { EmulatedCloud, hasEmulator } from '../rig/clouds/cloud.ts';
+import { fromConda } from '../rig/images/releases.ts';
 import { root } from '../rig/paths.ts';
 import { start } from '../rig/process.ts';
 
@@ -46,7 +47,7 @@ describe.skipIf(!canRun || !hasPostgres || !hasEmulator('s3'))('a log run', { ti
     await site.remove();
   });
 
-  /** Runs it as a schedule does. The bytes include the headers. */
+  /** Runs it as a schedule's pod does, on Node.js 22. The bytes include the headers, and the piece that it reads back. */
   async function ship(when: string) {
     const cost = { requests: 0, bytes: 0 };
     const stop = cloud.add(async (_, next) => {
@@ -55,7 +56,15 @@ describe.skipIf(!canRun || !hasPostgres || !hasEmulator('s3'))('a log run', { ti
       cost.bytes += answer.body.length + JSON.stringify(answer.headers).length;
       return answer;
     });
-    const command = [join(root, 'bin/perdure'), ...backup, '--log', '-o', 'json', `--report-file=${site.home}/report`];
+    const command = [
+      fromConda('nodejs=22', 'node'),
+      join(root, 'bin/perdure'),
+      ...backup,
+      '--log',
+      '-o',
+      'json',
+      `--report-file=${site.home}/report`,
+    ];
     const env = { ...cloud.env, KUBECONFIG: site.perdure.kubeconfig };
     const { code, stdout, stderr } = await start(['bash', '-c', 'TIMEFORMAT=%U+%S; time "$@"', 'bash', ...command], {
       env,

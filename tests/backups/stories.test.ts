@@ -148,8 +148,8 @@ describe.skipIf(!canRun || !hasPostgres || s3Lacks !== null)('the recovery pages
     site.in('shop').ok(['patch', 'backupschedule', 'db', '--type=merge', '-p', JSON.stringify(change)]);
 
   step('recovers over the empty database that Git has deployed and backed up', async () => {
-    // From the store, a suspended schedule looks like a lost cluster.
-    await patchSchedule(third, { spec: { suspend: true } });
+    // From the store, a schedule whose Jobs get no pods looks like a lost cluster.
+    await third.in('shop').ok(['create', 'quota', 'pods', '--hard=pods=1']);
     await up(fourth);
     await fourth.deploy('shop', manifests);
     for (const command of [credentials, key]) await type(fourth, command);
@@ -162,8 +162,11 @@ describe.skipIf(!canRun || !hasPostgres || s3Lacks !== null)('the recovery pages
   });
 
   step('turns a source that returns red', async () => {
-    await patchSchedule(third, { spec: { suspend: false, log: { schedule: '* * * * *' } } });
-    await until('its run has failed', async () => (await schedules(third))[0].status.tasks.log.error);
+    await third.in('shop').ok(['delete', 'quota', 'pods']);
+    await patchSchedule(third, { spec: { log: { schedule: '* * * * *' } } });
+    await until('its run has failed', async () =>
+      /--take-over/.test((await schedules(third))[0].status.tasks.log.error),
+    );
     expect(await type(third, 'perdure why sts/db -n shop || :')).toContain('--take-over');
     await third.remove();
   });

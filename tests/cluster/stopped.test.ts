@@ -23,7 +23,7 @@ it('notices the dead node of its Jobs, and ships again once that is back', async
   const kube = await newNamespace('dead-node');
   await shipEveryMinute(kube);
   const node = (await kube.json(['get', 'pvc', 'backups'])).metadata.annotations['volume.kubernetes.io/selected-node'];
-  const way = [() => bed('power-off', node), /is not running on node|has no node.*taint/];
+  const way = [() => bed('power-off', node), /which is not Ready|has no node.*taint/];
   await expectNoticed(kube, way, startCli).finally(() => bed('power-on', node));
   await statusOnce(kube, ({ conditions }) => conditions.slice(0, 2).every(({ status }) => status === 'True'));
 });

@@ -3,6 +3,7 @@ import { OperationError } from '../base/context.ts';
 import { shellQuote } from '../base/text.ts';
 import { chainOf, follows, isAfter, type LogPlace, type LogSpan, startOf } from '../databases/log/span.ts';
 import type { Backup } from './format.ts';
+import { hasItsFiles } from './history/links.ts';
 import { piecesOfLog } from './log-pieces.ts';
 import { openBackup, type StoredBackup } from './stored.ts';
 
@@ -25,8 +26,12 @@ export async function logAfter(
   const wayTo = (reach?: string): string =>
     reach === undefined ? `perdure restore ${shellQuote(address)}` : `--at ${reach}`;
   // Stop opening pieces once the target time is reached, so that a damaged later piece cannot fail the restore.
-  for (const { name } of all.filter((each) => isAfter(each, startOf(log)) && !isAfter(each, last ?? each))) {
-    const piece = await openBackup(store, name, keyFile).catch((cause: Error) => {
+  for (const { name, files } of all.filter((each) => isAfter(each, startOf(log)) && !isAfter(each, last ?? each))) {
+    const open = async (): Promise<StoredBackup> => {
+      if (!hasItsFiles({ files })) throw new Error(`${store.address(name)} has lost a file`);
+      return openBackup(store, name, keyFile);
+    };
+    const piece = await open().catch((cause: Error) => {
       const reach = spans[chainOf(log, spans).count - 1]?.time;
       throw new OperationError(`${cause.message}. For the data before that piece: ${wayTo(reach)}`, { cause });
     });

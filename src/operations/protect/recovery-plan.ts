@@ -27,7 +27,7 @@ export interface RecoverOptions extends RestoreOptions, Pick<Order, 'identity' |
   readonly credentialsSecret?: string | undefined;
 }
 
-export interface RecoveryPlan extends Pick<RecoverySource, 'stored' | 'choice'> {
+export interface RecoveryPlan extends Pick<RecoverySource, 'stored' | 'choice' | 'replaces'> {
   readonly order: Order;
   readonly secrets: readonly KubeObject[];
   /** An earlier command restored the workload, and did not protect it. */
@@ -129,7 +129,7 @@ export async function planRecovery(context: Context, options: RecoverOptions): P
   const all = (await schedulesInLog(stored, keyFile)) ?? savedSchedules(workload);
   const saved = chooseSchedule(all, source, namespace);
   warnOfOtherKeys(context, stored, keyFile);
-  const common = { stored, choice, isRestored: found.restored !== undefined };
+  const common = { stored, choice, replaces: found.replaces, isRestored: found.restored !== undefined };
   const unknown = `the store does not show whether ${namespace}/${subject.name} still backs up into it from another cluster`;
   if (existing !== undefined) {
     const isShared = addressOf(existing.spec, namespace).replace(/\/+$/, '') === source;

@@ -26,6 +26,8 @@ export interface RecoverySource {
   readonly stored: StoredBackup;
   /** The options that make `restore` take the same history. */
   readonly choice: Pick<RestoreOptions, 'history'>;
+  /** The UID of the workload whose data the restore replaces. */
+  readonly replaces?: string | undefined;
   /** Set if an earlier command has finished the restore. */
   readonly restored?: { readonly uid: string | undefined; readonly time: number };
 }
@@ -71,7 +73,7 @@ export async function recoverySourceOf(context: Context, options: RestoreOptions
     throw new OperationError(
       `${namespace}/${name} is not lost: it is here, and these are its own backups. To protect it, run "perdure protect". To return it to earlier data, pass --in-place without --protect`,
     );
-  if (options.inPlace) return source;
+  if (options.inPlace) return { ...source, replaces: uid };
   throw new OperationError(
     `${namespace} already has another database named ${name}, as when GitOps installs an empty one. To replace its data with ${stored.name}, add --in-place, which keeps its volumes`,
   );

@@ -1,5 +1,5 @@
-// A Job's command touches a file whenever it advances, and its pod is Ready only while that file is fresh. The operator
-// thus sees a run that hangs, without any further permission. An earlier release writes no file, and is always Ready.
+// A Job's command touches a file whenever it advances, and its container is ready only while that file is fresh. The operator
+// thus sees a run that hangs, without any further permission. An earlier release writes no file, and is always ready.
 import PROBE from './check-heartbeat.cjs?raw' with { type: 'text' };
 
 export const HEARTBEAT_VARIABLE = 'PERDURE_HEARTBEAT_FILE';

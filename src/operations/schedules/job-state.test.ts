@@ -1,26 +1,28 @@
 import { expect, it } from 'vitest';
-import { holdUpOf } from './job-state.ts';
-
-const pod = (container, ready = 'False', containersReady = ready) => ({
-  metadata: { name: 'p' },
-  spec: { nodeName: 'n' },
-  status: {
-    conditions: [
-      { type: 'Ready', status: ready },
-      { type: 'ContainersReady', status: containersReady },
-    ],
-    containerStatuses: [{ name: 'perdure', state: { running: {} }, ready: true, ...container }],
-  },
-});
+import { jobStateOf } from './job-state.ts';
 
 it.each([
-  ['works', pod({}, 'True'), undefined],
-  ['has a sidecar that is not ready', pod({}), undefined],
-  ['has just ended', pod({ ready: false, state: { terminated: { exitCode: 0 } } }), undefined],
-  ['has a stale heartbeat', pod({ ready: false }), 'Silent'],
-  ['is on a dead node', pod({}, 'False', 'True'), 'NotRunning'],
-  ['cannot start', pod({ ready: false, state: { waiting: {} } }), 'NotRunning'],
-])('judges a Job by the retry whose pod %s', (_, retry, kind) => {
-  const failed = { status: { phase: 'Failed' } };
-  expect(holdUpOf([failed, retry, failed])?.kind).toBe(kind);
+  ['works', {}, 'True', undefined],
+  ['has just ended', { ready: false, state: { terminated: { exitCode: 0 } } }, 'True', undefined],
+  ['has a stale heartbeat', { ready: false }, 'True', 'Silent'],
+  ['is on a dead node', {}, 'Unknown', 'NotRunning'],
+  ['cannot start', { ready: false, state: { waiting: {} } }, 'True', 'NotRunning'],
+])('judges a Job by the retry whose pod %s', async (_, container, nodeIsReady, kind) => {
+  const failed = { metadata: {}, status: { phase: 'Failed' } };
+  // A helper pod has a readiness gate that never opens.
+  const conditions = [
+    { type: 'Ready', status: 'False' },
+    { type: 'ContainersReady', status: 'True' },
+  ];
+  const containerStatuses = [{ name: 'perdure', state: { running: {} }, ready: true, ...container }];
+  const retry = { metadata: { name: 'p' }, spec: { nodeName: 'n' }, status: { conditions, containerStatuses } };
+  const objects = {
+    jobs: { metadata: {} },
+    nodes: { status: { conditions: [{ type: 'Ready', status: nodeIsReady }] } },
+  };
+  const client = {
+    get: async ({ resource }) => objects[resource],
+    list: async () => ({ items: [failed, retry, failed] }),
+  };
+  expect((await jobStateOf(client, 'shop', 'job')).holdUp?.kind).toBe(kind);
 });

@@ -6,6 +6,7 @@ import { isStatus } from '../../schema/status.ts';
 import type { HoldUp, RunReport } from '../base/backup-schedule.ts';
 import type { Condition, Pod } from '../base/observed.ts';
 import { shortened } from '../base/text.ts';
+import { isNodeDown } from '../workload/pods/dead-nodes.ts';
 import { JOB_CONTAINER } from '../workload/pods/helper-pod.ts';
 import { isLost } from '../workload/pods/lost.ts';
 import type { JobState } from './decide.ts';
@@ -34,27 +35,22 @@ function reportOf(pods: readonly Pod[], hasSucceeded: boolean): RunReport {
   return parsedObject<RunReport>(text) ?? (hasSucceeded || text === '' ? {} : { error: text.slice(-MAX_ERROR_LENGTH) });
 }
 
-/** Why an unfinished Job is doing no work. */
-export function holdUpOf(pods: readonly Pod[]): HoldUp | undefined {
+/** Why the pod of an unfinished Job is doing no work. Its Ready condition says nothing, because helpers are never Ready. */
+function holdUpOf(pod: Pod | undefined, isOnDeadNode: boolean): HoldUp | undefined {
   const notRunning = (why: string, detail?: string): HoldUp => ({
     kind: 'NotRunning',
     why: shortened(detail ? `${why}: ${detail}` : why, MAX_ERROR_LENGTH),
   });
-  const pod = pods.find((each) => each.status.phase !== 'Failed');
   if (pod === undefined) return notRunning('it has no pod');
   const { metadata, spec, status } = pod;
+  if (isOnDeadNode) return notRunning(`pod ${metadata.name} is on node ${spec.nodeName}, which is not Ready`);
   // The Job is about to end, or to get another pod.
   if (exitOf(pod) !== undefined && !isLost(pod)) return undefined;
   const condition = (type: string) => status.conditions?.find((each) => each.type === type);
   if (!spec.nodeName) return notRunning(`pod ${metadata.name} has no node`, condition('PodScheduled')?.message);
   const containers = [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])];
   const own = containers.find(({ name }) => name === JOB_CONTAINER);
-  // If a node stops responding, only the Ready condition of its pods changes.
-  const isCutOff =
-    !spec.readinessGates?.length &&
-    condition('Ready')?.status === 'False' &&
-    condition('ContainersReady')?.status === 'True';
-  if (isCutOff || isLost(pod) || own?.state?.running === undefined) {
+  if (isLost(pod) || own?.state?.running === undefined) {
     const [waiting] = containers.flatMap(({ state }) => state?.waiting ?? []);
     return notRunning(
       `pod ${metadata.name} is not running on node ${spec.nodeName}`,
@@ -78,7 +74,11 @@ export async function jobStateOf(client: Client, namespace: string, name: string
   const [exit] = end === undefined ? pods.filter(isHeldOpen).map(exitOf) : [];
   const endedAt = end?.lastTransitionTime ?? exit?.finishedAt;
   const podlessSince = pods.length === 0 ? job.metadata.creationTimestamp : undefined;
-  if (!endedAt) return { is: 'running', holdUp: holdUpOf(pods), podlessSince };
+  if (!endedAt) {
+    const pod = pods.find(({ status }) => status.phase !== 'Failed');
+    const isOnDeadNode = pod !== undefined && (await isNodeDown({ client }, pod));
+    return { is: 'running', holdUp: holdUpOf(pod, isOnDeadNode), podlessSince };
+  }
   const ended = { startedAt: job.metadata.creationTimestamp ?? '', endedAt, ...(exit && { heldOpen: name }) };
   const hasSucceeded = end?.type === 'Complete' || exit?.exitCode === 0;
   const report = reportOf(pods, hasSucceeded);

@@ -10,7 +10,7 @@ import { lateAt } from '../base/schedule-lateness.ts';
 const NOT_RUNNING = '5m';
 /** A pod is briefly not running when it starts and ends. */
 const STARTING_MS = 20_000;
-/** In addition to the silence after which its pod stops being Ready. */
+/** In addition to the silence after which its container stops being ready. */
 const SILENT_MS = 3 * 60_000;
 
 /**

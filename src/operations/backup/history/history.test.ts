@@ -10,7 +10,7 @@ import { surveyLog } from '../log-summary/survey.ts';
 import { doubtsAbout } from '../restore/find.ts';
 import { prune } from '../retention/prune.ts';
 import { nameOf } from '../select.ts';
-import { whyMayLackWrites } from '../stored-log.ts';
+import { logAfter, whyMayLackWrites } from '../stored-log.ts';
 import { historyIdOf } from './histories.ts';
 import { lineageOf } from './lineage.ts';
 import { chainAfter } from './links.ts';
@@ -97,6 +97,14 @@ describe('recovery windows', () => {
     expect(await doubtsAbout({ stored: { store, backup } }, {})).toEqual([expect.stringContaining(metadata.name)]);
   });
 
+  it('end where a restore is refused, before it loads anything', async () => {
+    const store = new Store();
+    const backup = store.base(0);
+    store.log(0, 3);
+    store.files.delete('log.db.a.d.1-2-0000/data');
+    await expect(logAfter({ store, backup })).rejects.toThrow(`--at ${time(1)}`);
+  });
+
   it('leave out a log that failed its test, even if an older backup reaches it', async () => {
     const store = new Store();
     const { spec } = store.base(0);
@@ -160,6 +168,14 @@ describe('the summary of a log', () => {
     const scene = await summarized(10);
     await disturb(scene);
     expect(await scene.recalled()).toBeUndefined();
+  });
+
+  it('lets a restore notice that the end of the log was deleted', async () => {
+    const { store } = await summarized(10);
+    const doubts = () => doubtsAbout({ stored: { store, backup: store.base(0) } }, {});
+    expect(await doubts()).toEqual([]);
+    await store.remove('log.db.a.d.1-10-0000', ['backup.yaml', 'data', 'manifests.yaml']);
+    expect(await doubts()).toEqual([expect.stringContaining(time(10))]);
   });
 
   it('gets to a missing piece in turn', async () => {

@@ -115,7 +115,7 @@ export class Histories {
       const takeover = this.replacementOf(own);
       const facts = [
         `newest backup ${own[0]!.metadata.name}`,
-        ...(total === undefined ? [] : [`${total} rows or keys`]),
+        ...(total === undefined ? [] : [`${total} rows or keys without its log`]),
         `data until ${rfc3339(this.endOf(own))}`,
         ...(takeover === undefined ? [] : [`replaced at ${takeover.time}`]),
       ];

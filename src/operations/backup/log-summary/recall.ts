@@ -1,17 +1,19 @@
 // Reads the end of a log from its summary, and checks with a fixed number of requests that the store still agrees.
 
 import { parsedObject } from '../../../base/json.ts';
+import { systemRandom } from '../../../base/random.ts';
 import { rfc3339 } from '../../../base/time.ts';
 import { hasItsSize } from '../catalog.ts';
 import { describedIn, NAME, nameAt } from '../description.ts';
 import type { Backup } from '../format.ts';
 import { isUsable } from '../history/histories.ts';
 import { hasItsFiles } from '../history/links.ts';
+import { isLater } from '../history/windows.ts';
 import type { SetOfLog } from '../log-pieces.ts';
 import { type Piece, piecesIn } from '../log-pieces.ts';
 import type { BackupStore } from '../stores/store.ts';
 import { DESCRIPTION } from '../stores/store.ts';
-import type { SummarySlots } from './slots.ts';
+import { SummarySlots } from './slots.ts';
 import type { LogSummary } from './summary.ts';
 import { AUDITED_PIECES, piecePrefixOf } from './summary.ts';
 
@@ -65,4 +67,14 @@ export async function recall(
   const checks = await Promise.all([hasItsSize(store, previous), ...audited.map((name) => isStored(store, name))]);
   if (checks.includes(false)) return undefined;
   return { summary, backups, previous, pieces: piecesIn(new Map(names.map((name) => [name, []])), set) };
+}
+
+/** The end of the log as the last run left it, if its last piece is no longer stored. Only a summary can show that. */
+export async function lostEndOf(store: BackupStore, base: Backup): Promise<string | undefined> {
+  const slots = await SummarySlots.of(store, base.spec, systemRandom);
+  const { bases, pieces, windows } = parsedObject<LogSummary>((await slots.read()) ?? '') ?? {};
+  if (bases?.[0]?.name !== base.metadata.name) return undefined;
+  const until = windows?.at(-1)?.until;
+  const isNeeded = isLater(until, base.status.holdsUntil);
+  return isNeeded && !(await isStored(store, `${piecePrefixOf(base)}${pieces?.at(-1)}`)) ? until : undefined;
 }

@@ -6,6 +6,7 @@ import { clusterOf } from '../history/lineage.ts';
 import { Histories } from '../history/rivals.ts';
 import { takeoversIn } from '../history/takeovers.ts';
 import { isLater } from '../history/windows.ts';
+import { lostEndOf } from '../log-summary/recall.ts';
 import { nameOf, type SourceChoice } from '../select.ts';
 import { NotABackup, openBackup, type StoredBackup } from '../stored.ts';
 import { type BackupStore, storeOf } from '../stores/index.ts';
@@ -77,7 +78,11 @@ export async function doubtsAbout(
       !isLater(each.status.holdsUntil, at),
   );
   const verified = own?.find(({ status }) => status.verifiedAt !== undefined && status.testFailedAt === undefined);
+  // A summary that cannot be read must not hold up a restore.
+  const lostEnd = at === undefined && (await lostEndOf(store, backup).catch(() => undefined));
   return [
+    lostEnd &&
+      `the log was shipped until ${lostEnd}, but its end has been deleted from the store. In a versioned bucket, try --as-of`,
     backup.status.testFailedAt &&
       verified &&
       `the last backup that passed a test is ${verified.metadata.name}. To restore that one, name it`,

@@ -1,4 +1,5 @@
 // Ships and loads a log whose positions are integers, with a profile's commands.
+
 import { isRecord } from '../../../base/json.ts';
 import { parseTime } from '../../../base/time.ts';
 import { failedTo } from '../../base/context.ts';
@@ -14,6 +15,7 @@ import {
   type Origin,
   RESTART,
 } from './method.ts';
+import type { LogSpan } from './span.ts';
 import { batchOf, databaseOf, type Mark, nextPiece, spanUntil } from './span.ts';
 
 /** The share of the free space that one batch of the log may take. The rest is for the data that it adds. */

@@ -1,3 +1,4 @@
+import type { Client } from '../../../client/client.ts';
 import { NODES } from '../../../client/resources.ts';
 import { isStatus } from '../../../schema/status.ts';
 import { type Context, unlessCancelled } from '../../base/context.ts';
@@ -11,7 +12,7 @@ const unconfirmed = ({ metadata, spec }: Pod, state: string): string =>
  * Whether a pod's node is known to be down. A node that is gone takes its pods along, and one that the user may not read
  * is left to the limit on the wait.
  */
-export async function isNodeDown({ client }: Context, { spec }: Pod): Promise<boolean> {
+export async function isNodeDown({ client }: { readonly client: Client }, { spec }: Pod): Promise<boolean> {
   if (!spec.nodeName) return false;
   const node = await client
     .get(NODES, spec.nodeName)
