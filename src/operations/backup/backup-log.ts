@@ -109,6 +109,7 @@ export async function saveLog(context: Context, options: LogOptions): Promise<Sh
   const { log } = commands;
   if (log === undefined) throw cannotArchive(profile.name);
   const set = { statefulSet: options.name, uid: lastingUid(source.set) };
+  const readAt = context.clock.monotonic();
   await checkNotReplaced(store, set);
   const slots = await SummarySlots.of(store, set, context.random);
   // Whatever keeps the summary from being used is met again when the store itself is read.
@@ -154,6 +155,7 @@ export async function saveLog(context: Context, options: LogOptions): Promise<Sh
     destination,
     source,
     set,
+    readAt,
     base,
     span,
     backups,

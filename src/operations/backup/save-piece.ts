@@ -21,6 +21,8 @@ interface Archive {
   readonly destination: Destination;
   readonly source: Source;
   readonly set: SetOfLog;
+  /** When the reading of the store began, by the monotonic clock. */
+  readonly readAt: number;
   /** The name of the newest backup. */
   readonly base: string;
   /** The range of the log that the newest backup covers. */
@@ -91,6 +93,7 @@ export function savePiece(context: Context, archive: Archive, log: LogMethod): P
     readSpan: async (name) =>
       [previous, ...backups].find((each) => each?.metadata.name === name)?.status.log ??
       spansIn(destination.store)(name),
+    ageMs: () => context.clock.monotonic() - archive.readAt,
     warn: context.warn,
     write: (piece) => writePiece(context, archive, piece),
   });

@@ -30,7 +30,7 @@ class LoggedDatabase extends Database {
   states = [];
   /** When each failover took place. */
   failovers = [];
-  restarts = 0;
+  rewoundAt = 0;
 
   #record(data, record) {
     data.log = [...(data.log ?? []), { position: data.offset, time: this.world.clock.now(), ...record }];
@@ -68,7 +68,7 @@ class LoggedDatabase extends Database {
     });
     for (const state of this.states) state.lost = [...(state.lost ?? []), ...lost];
     if (isFailover) this.failovers.push(this.world.clock.now());
-    this.restarts++;
+    this.rewoundAt = this.world.clock.now();
     this.oracle.excuse();
     this.observe();
   }
@@ -108,7 +108,7 @@ class LoggedContainers extends Containers {
         term,
         termEnds,
         oldest,
-        started: String(database.restarts),
+        started: timeText(Math.max(database.rewoundAt, Date.parse(pod.metadata.creationTimestamp))),
       });
     }
     const [from, to] = args.map(Number);

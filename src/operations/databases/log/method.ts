@@ -79,6 +79,8 @@ export interface LogArchive<Saved> {
   /** The unit of positions. */
   readonly unit: string;
   readonly readSpan: ReadSpan;
+  /** The time since the reading of the store began. */
+  ageMs(): number;
   warn(text: string): void;
   write(piece: Piece): Promise<Saved>;
 }

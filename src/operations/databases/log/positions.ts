@@ -50,6 +50,9 @@ async function checkSameLog(member: LogLeader, log: LogCommands, piece: LogSpan,
 async function ship<Saved>(member: LogLeader, archive: LogArchive<Saved>, log: LogCommands): Promise<Saved> {
   const { base, span, backups, pieces, origins, unit, readSpan, warn } = archive;
   const mark = await markLog(member, log.mark);
+  // A run that was stuck does not know what others stored before the restart, which may have rolled that back.
+  if (parseTime(mark.time) - parseTime(mark.started) < archive.ageMs())
+    throw new Error(`${member.name} restarted during the run`);
   if (mark.database !== databaseOf(span))
     throw new NeedsBackup(`the database was recreated since ${base}. ${RESTART}.`);
   const ends = [...backups, ...pieces].filter(({ database }) => database === span.database);

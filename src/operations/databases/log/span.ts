@@ -33,7 +33,7 @@ export interface Mark {
   readonly oldest: number;
   /** How much log the member is configured to retain. */
   readonly keeps?: number;
-  /** Changes whenever the server starts. */
+  /** When the server started, by the same clock as `time`. */
   readonly started?: string;
 }
 

@@ -11,6 +11,6 @@ select json_build_object(
     from regexp_matches(pg_read_file('pg_wal/' || timeline || '.history', 0, 100000000, true), '^(\d+)\t(\S+)', 'gn') line),
   'oldest', (select min((('x' || substr(name, 9, 8))::bit(32)::bigint << 32) + ('x' || right(name, 8))::bit(32)::bigint * size)
     from pg_ls_waldir() where name ~ '^[0-9A-F]{24}$'),
-  'started', extract(epoch from pg_postmaster_start_time())::text,
+  'started', to_char(pg_postmaster_start_time() at time zone 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS.MS"Z"'),
   'keeps', pg_size_bytes(current_setting('wal_keep_size')))
 from pg_current_wal_flush_lsn() flushed, left(pg_walfile_name(flushed), 8) timeline;
