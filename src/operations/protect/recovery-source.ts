@@ -71,7 +71,7 @@ export async function recoverySourceOf(context: Context, options: RestoreOptions
     };
   if (hasOwnBackups)
     throw new OperationError(
-      `${namespace}/${name} is not lost: it is here, and these are its own backups. To protect it, run "perdure protect". To return it to earlier data, pass --in-place without --protect`,
+      `${namespace}/${name} is here, and these are its own backups, so it is not lost as far as the store shows. If earlier backups were deleted from a versioned bucket, add --as-of. To protect it, run "perdure protect". To return it to earlier data, pass --in-place without --protect`,
     );
   if (options.inPlace) return { ...source, replaces: uid };
   throw new OperationError(

@@ -17,23 +17,29 @@ type HistoryChoice =
   | { readonly history: History | undefined }
   | { readonly doubt: string; readonly among: readonly History[] };
 
-/** A history that was replaced stays in the running only while its successor has no backup to offer. */
-function candidatesIn(histories: Histories): readonly History[] {
-  const { all, standing, takeovers } = histories;
-  const offers = (own: History): boolean => standing.includes(own) && histories.latest(undefined, [own]) !== undefined;
-  const isSucceeded = (own: History): boolean => {
-    const heirs = takeovers.filter(({ from }) => from === own[0]!.spec.uid).map(({ by }) => by);
-    const heir = histories.having(({ spec }) => heirs.includes(spec.uid ?? ''));
-    return [own, heir ?? own].flatMap((each) => histories.relativesOf(each)).some(offers);
-  };
-  return all.filter((own) => standing.includes(own) || !isSucceeded(own));
+/** The histories that have taken the place of a replaced one, and have a backup to offer. */
+function successorsOf(histories: Histories, own: History): readonly History[] {
+  const { standing, takeovers } = histories;
+  if (standing.includes(own)) return [];
+  const heirs = takeovers.filter(({ from }) => from === own[0]!.spec.uid).map(({ by }) => by);
+  const heir = histories.having(({ spec }) => heirs.includes(spec.uid ?? ''));
+  const related = [own, heir ?? own].flatMap((each) => histories.relativesOf(each));
+  return standing.filter((each) => related.includes(each) && histories.latest(undefined, [each]) !== undefined);
+}
+
+/** A history that was replaced gives way to its successors, and never to an earlier database of the same cluster. */
+function candidatesIn(histories: Histories, cluster: string | undefined): readonly History[] {
+  const latest = histories.latest(cluster);
+  const isLocal = cluster !== undefined && latest?.[0]?.spec.cluster === cluster;
+  const successors = isLocal ? successorsOf(histories, latest) : [];
+  return successors.length > 0 ? successors : histories.all.filter((own) => successorsOf(histories, own).length === 0);
 }
 
 export function chooseHistory(
   histories: Histories,
   { cluster, isLatest, accepted, replacing }: Restoring,
 ): HistoryChoice {
-  const all = candidatesIn(histories);
+  const all = candidatesIn(histories, cluster);
   const present = all.find(([newest]) => replacing !== undefined && newest!.spec.uid === replacing);
   const candidates = all.length > 1 ? all.filter((own) => own !== present) : all;
   const history = histories.latest(cluster, candidates);

@@ -105,6 +105,13 @@ describe('recovery windows', () => {
     await expect(logAfter({ store, backup })).rejects.toThrow(`--at ${time(1)}`);
   });
 
+  it('exclude a backup whose description is unreadable, and a restore says so', async () => {
+    const store = new Store();
+    const [backup, { metadata }] = [store.base(0), store.base(5)];
+    await store.replace(metadata.name, 'backup.yaml', 'junk');
+    expect(await doubtsAbout({ stored: { store, backup } }, {})).toEqual([expect.stringContaining(metadata.name)]);
+  });
+
   it('leave out a log that failed its test, even if an older backup reaches it', async () => {
     const store = new Store();
     const { spec } = store.base(0);
@@ -306,6 +313,13 @@ describe('after a restore', () => {
       await expect(checkNotReplaced(store, other.spec)).rejects.toThrow('--take-over');
     }
     await expect(chosen('three', time(14))).rejects.toThrow('--history');
+  });
+
+  it('a cluster whose database was replaced does not fall back to an earlier one that it had', async () => {
+    const { store, source, restored, chosen } = forked();
+    store.base(8, {}, { uid: 'seed', cluster: 'two' });
+    await takeOver(store, source.spec, [restored], Date.parse(time(16)));
+    expect(await chosen('two')).toBe(source.metadata.name);
   });
 
   it('a source whose replacement has no backup is restored, unless it wrote afterwards', async () => {

@@ -62,7 +62,11 @@ export async function doubtsAbout(
   { sourceNamespace, history }: SourceChoice,
 ): Promise<readonly string[]> {
   const { metadata, spec } = backup;
-  const { found: all, incomplete } = await readBackups(store, await store.list(spec.statefulSet), spec.statefulSet);
+  const {
+    found: all,
+    incomplete,
+    errors,
+  } = await readBackups(store, await store.list(spec.statefulSet), spec.statefulSet);
   const other = all.map((each) => each.backup.metadata.namespace).find((each) => each !== metadata.namespace);
   const namesakes = all.map((each) => each.backup).filter((each) => hasSameSource(each, backup));
   const hasSeveral = namesakes.some((each) => each.spec.uid !== spec.uid);
@@ -81,6 +85,7 @@ export async function doubtsAbout(
   // A summary that cannot be read must not hold up a restore.
   const lostEnd = at === undefined && (await lostEndOf(store, backup).catch(() => undefined));
   return [
+    errors.length > 0 && `a backup was passed over, and may be newer: ${errors.at(-1)}`,
     lostEnd &&
       `the log was shipped until ${lostEnd}, but its end has been deleted from the store. In a versioned bucket, try --as-of`,
     backup.status.testFailedAt &&
