@@ -133,8 +133,9 @@ async function run(subject: string, store: string, options: Options, command: Co
     const { advice, ...all } = await (isClaimAddress(store) ? inStore(false, list) : list(store));
     const backups = all.backups.filter(({ metadata }) => isShown(metadata));
     const histories = all.histories.filter(({ source }) => isShown(source));
-    return printResult(options, { backups, histories, ...(advice && { advice }) }, [
+    return printResult(options, { backups, histories, unreadable: all.unreadable, ...(advice && { advice }) }, [
       ...listLines(store, backups),
+      ...(all.unreadable ?? []).map((each) => `Warning: ${each}.`),
       ...historyLines(histories),
       ...(advice ? [advice] : []),
     ]);

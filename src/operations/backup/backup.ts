@@ -220,13 +220,14 @@ export async function takeBackup(
     // Take the timestamp before querying any member, so that the copy includes every write acknowledged by then.
     const named = await freeName(context, store, name);
     const subject = await find();
-    if (!options.takeOver) await checkNotReplaced(store, { statefulSet: name, uid: subject.uid });
+    const cluster = await clusterOf(context, namespace);
+    if (!options.takeOver)
+      await checkNotReplaced(store, { statefulSet: name, uid: subject.uid }, { namespace, cluster });
     if (pruneOnly) return { ...(await newestOwn(context, store, subject, options)).backup, existed: true };
     const own = await ownBackups(context, store, options);
     const recent = own.filter(({ status }) => parseTime(status.holdsUntil) >= parseTime(unlessSince));
     const existing = await newestOf(context, store, subject, recent);
     if (existing !== undefined) return { ...existing.backup, existed: true };
-    const cluster = await clusterOf(context, namespace);
     const ownership = { ...ownershipOf(options.owner, hasRules), ...(cluster && { cluster }) };
     try {
       return await subject.save({ destination, options, ownership, ...named });

@@ -59,13 +59,16 @@ export async function historyOf(address: string | BackupStore, spec: SetOfLog): 
 }
 
 /** Like `listBackups`, with the histories that the backups belong to, and the times that each can recover. */
-export async function listStore(
-  address: string | BackupStore,
-): Promise<{ readonly backups: readonly ListedBackup[]; readonly histories: readonly BackupHistory[] }> {
+export async function listStore(address: string | BackupStore): Promise<{
+  readonly backups: readonly ListedBackup[];
+  readonly histories: readonly BackupHistory[];
+  /** An error for each backup whose description cannot be read. */
+  readonly unreadable?: readonly string[];
+}> {
   const store = await opened(address);
   const listed: ListedBackup[] = [];
   const seen = new Set<string>();
-  const { found: all, incomplete } = await readBackups(store, await store.list(''), undefined);
+  const { found: all, incomplete, errors } = await readBackups(store, await store.list(''), undefined);
   const sorted = byAge(all.map((each) => each.backup));
   const reaches = await readReaches(store, sorted, CHECKED_PIECES);
   for (const [index, backup] of sorted.entries()) {
@@ -88,5 +91,9 @@ export async function listStore(
   for (const backup of incomplete)
     listed.push({ path: store.address(backup.metadata.name), state: 'Damaged', ...withoutObjects(backup) });
   listed.sort((a, b) => parseTime(b.status.holdsUntil) - parseTime(a.status.holdsUntil));
-  return { backups: listed, histories: await historiesOf(store, sorted, reaches) };
+  return {
+    backups: listed,
+    histories: await historiesOf(store, sorted, reaches),
+    ...(errors.length > 0 && { unreadable: errors }),
+  };
 }

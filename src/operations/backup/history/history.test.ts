@@ -109,6 +109,7 @@ describe('recovery windows', () => {
     const store = new Store();
     const [backup, { metadata }] = [store.base(0), store.base(5)];
     await store.replace(metadata.name, 'backup.yaml', 'junk');
+    expect((await listStore(store)).unreadable).toEqual([expect.stringContaining(metadata.name)]);
     expect(await doubtsAbout({ stored: { store, backup } }, {})).toEqual([expect.stringContaining(metadata.name)]);
   });
 
@@ -320,6 +321,14 @@ describe('after a restore', () => {
     store.base(8, {}, { uid: 'seed', cluster: 'two' });
     await takeOver(store, source.spec, [restored], Date.parse(time(16)));
     expect(await chosen('two')).toBe(source.metadata.name);
+  });
+
+  it('a restore in place changes nothing about which cluster may write', async () => {
+    const { store, source, restored } = forked();
+    await takeOver(store, restored.spec, [source], Date.parse(time(11)));
+    const check = (cluster) => checkNotReplaced(store, { statefulSet: 'db', uid: 'c' }, { namespace: 'shop', cluster });
+    await expect(check('one')).rejects.toThrow('--take-over');
+    await check('two');
   });
 
   it('a source whose replacement has no backup is restored, unless it wrote afterwards', async () => {

@@ -4,8 +4,10 @@
 import { rfc3339 } from '../../../base/time.ts';
 import { OperationError } from '../../base/context.ts';
 import { unlessDenied } from '../access.ts';
+import { backupsIn } from '../catalog.ts';
 import type { Backup } from '../format.ts';
 import type { SetOfLog } from '../log-pieces.ts';
+import { byAge } from '../retention.ts';
 import type { BackupStore, Listing } from '../stores/store.ts';
 
 export interface Takeover {
@@ -66,9 +68,37 @@ export async function takeOver(
   }
 }
 
-/** @throws OperationError if another database has taken over from this one */
-export async function checkNotReplaced(store: BackupStore, { statefulSet, uid }: SetOfLog): Promise<void> {
-  const takeover = replacementOf(await takeoversIn(store, statefulSet), uid);
+/** Where a workload runs. */
+interface Place {
+  readonly namespace: string;
+  readonly cluster: string | undefined;
+}
+
+/** The UID of the workload that last backed up from this place. */
+async function lastWriterAt(
+  store: BackupStore,
+  statefulSet: string,
+  { namespace, cluster }: Place,
+): Promise<string | undefined> {
+  const all = byAge((await backupsIn(store, statefulSet)).map(({ backup }) => backup));
+  return all.find(({ metadata, spec }) => metadata.namespace === namespace && spec.cluster === cluster)?.spec.uid;
+}
+
+/**
+ * A restore or reinstallation gives a replaced workload a new UID. With its `place`, it is still known to be replaced.
+ * @throws OperationError if another database has taken over from this one
+ */
+export async function checkNotReplaced(
+  store: BackupStore,
+  { statefulSet, uid }: SetOfLog,
+  place?: Place,
+): Promise<void> {
+  const takeovers = await takeoversIn(store, statefulSet);
+  const isNew = takeovers.length > 0 && !takeovers.some(({ from, by }) => from === uid || by === uid);
+  const takeover = replacementOf(
+    takeovers,
+    isNew && place?.cluster ? await lastWriterAt(store, statefulSet, place) : uid,
+  );
   if (takeover !== undefined)
     throw new OperationError(
       `another database replaced this one in ${store.address('')} at ${takeover.time}. If your clients use the other, stop this one, after a backup to another store if it has writes that you need. If they use this one, run "perdure backup" on it once with --take-over`,
