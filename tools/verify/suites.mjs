@@ -21,6 +21,7 @@ const SPECIAL = {
   'backups/in-place': { minutes: 30 },
   'backups/job-kills': { minutes: 90 },
   'backups/step-faults': { minutes: 50 },
+  'backups/stories': { minutes: 20 },
   'backups/upgrade': { minutes: 45 },
   'backups/upgrade-postgresql': { minutes: 45 },
   'charts/harsh': { minutes: 45, needs: ['PERDURE_CHARTS', 'PERDURE_CHART_IMAGES'] },
