@@ -278,7 +278,7 @@ class HistorySequence {
     if (action === 'outlive') return this.outlive({ pick });
     const { scene, database } = this;
     const { data } = database.serving;
-    if (action === 'failover') database.rewind(pick % 2 ? 0 : pick % 7, { isFailover: true });
+    if (action === 'failover') database.rewind(pick % 2 ? 0 : pick % 19, { isFailover: true });
     if (action === 'roll-back') database.rewind(pick % 15, { isFailover: false });
     if (action === 'roll-back') for (let count = pick % 8; count > 0; count--) database.write();
     if (action === 'drop-log') data.oldest = data.offset;
