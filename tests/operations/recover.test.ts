@@ -143,6 +143,19 @@ it('does not let an earlier copy replace a source that went on, until it has the
   await expect(save()).rejects.toThrow('--take-over');
 });
 
+it('does not take a database for lost because one read of it fails', async () => {
+  const recovering = source.operate((context) => {
+    const get = context.client.get.bind(context.client);
+    const spy = vi.spyOn(context.client, 'get').mockImplementation((target, ...rest) => {
+      if (target.resource !== 'statefulsets') return get(target, ...rest);
+      spy.mockRestore();
+      return Promise.reject(new Error('connection reset'));
+    });
+    return recover({ ...choice(), inPlace: true }, context);
+  });
+  await expect(recovering).rejects.toThrow('nothing was changed: connection reset');
+});
+
 it('does not take a running database for a lost one', async () => {
   await expect(source.operate((context) => recover({ ...choice(), inPlace: true }, context))).rejects.toThrow(
     'not lost',

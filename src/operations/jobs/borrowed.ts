@@ -13,7 +13,7 @@ import { readCa, readEntries } from '../schedules/store-entries.ts';
 import type { JobPlace } from './record.ts';
 
 /**
- * The Job may have far more permissions than whoever wrote the schedule. So it takes no image from there, and no variable
+ * The Job may have far more permissions than the schedule's author. So it takes no image from there, and no variable
  * that runs a program or names a file, such as NODE_OPTIONS or RESTIC_PASSWORD_COMMAND.
  */
 const STORE_VARIABLE =

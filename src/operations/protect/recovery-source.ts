@@ -1,5 +1,5 @@
 // Finds the backup that `restore --protect` brings back, given what the cluster has under that name: nothing, the result
-// of an earlier run, or a database that was installed anew, as by GitOps.
+// of an earlier run, or a database that was reinstalled, as by GitOps.
 
 import { basename } from 'node:path';
 import { parseTime } from '../../base/time.ts';

@@ -130,15 +130,14 @@ export class BackupSchedules {
     return held.find((policy) => setsOf(policy).some(isCovered))?.status?.revision;
   }
 
-  async #dataClaimOf(schedule: BackupSchedule): Promise<KubeObject | undefined> {
+  async #dataClaimOf(schedule: BackupSchedule): Promise<Dependencies['dataClaim']> {
     const { namespace = '' } = schedule.metadata;
     const set = this.#sets.list().find((each) => each.metadata.namespace === namespace && covers(schedule, each));
     const template = set?.spec.volumeClaimTemplates?.[0];
     if (set === undefined || template === undefined || !isNewerThanBackup(set, schedule.status)) return undefined;
     const name = `${template.metadata.name}-${set.metadata.name}-${set.spec.ordinals?.start ?? 0}`;
     const claim = this.#options.client.get<KubeObject>({ ...PERSISTENT_VOLUME_CLAIMS, namespace }, name);
-    // The claim can only add a doubt, and the conditions must expire without it too.
-    return claim.catch(() => undefined);
+    return claim.catch((error: unknown) => (isStatus(error, 'NotFound') ? undefined : ('unreadable' as const)));
   }
 
   async #dependenciesOf(schedule: BackupSchedule): Promise<Dependencies> {

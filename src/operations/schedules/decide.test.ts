@@ -306,6 +306,14 @@ it.each([
   expect(status.conditions.find(({ type }) => type === 'Ready').reason).toBe(expected);
 });
 
+it('is not current if the claim of a recreated StatefulSet cannot be read', () => {
+  const { schedule, decide, end } = scheduleWith();
+  decide(0);
+  end(MINUTE, 'backup', 'succeeded');
+  const { status } = decideSchedule({ schedule, jobs: {}, dataClaim: 'unreadable', now: START + 3 * MINUTE });
+  expect(status.conditions[0]).toMatchObject({ type: 'Current', status: 'Unknown' });
+});
+
 it('says that it is suspended', () => {
   const { schedule, decide, end } = scheduleWith();
   decide(0);

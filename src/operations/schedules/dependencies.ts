@@ -7,7 +7,7 @@ import { FORMER_UIDS_ANNOTATION } from '../base/set-identity.ts';
 export interface Dependencies {
   readonly isSetMissing?: boolean;
   /** The first claim of the StatefulSet. Read only if that set is newer than the last backup. */
-  readonly dataClaim?: KubeObject | undefined;
+  readonly dataClaim?: KubeObject | 'unreadable' | undefined;
   /** Undefined if the store is not a claim. */
   readonly claim?: KubeObject | 'missing' | 'unreadable' | undefined;
 }
@@ -35,7 +35,13 @@ function claimDoubt(name: string, claim: NonNullable<Dependencies['claim']>, sta
 }
 
 /** A claim that Perdure has put in another's place, as `move` does, still holds that claim's data. */
-function reinstallDoubt(claim: KubeObject | undefined, status: ScheduleStatus): Doubt | null {
+function reinstallDoubt(claim: Dependencies['dataClaim'], status: ScheduleStatus): Doubt | null {
+  if (claim === 'unreadable')
+    return {
+      status: 'Unknown',
+      reason: 'ClaimUnreadable',
+      message: 'the StatefulSet was created after the last backup, and the operator cannot read its claim',
+    };
   if (!claim || !isNewerThanBackup(claim, status) || claim.metadata.annotations?.[FORMER_UIDS_ANNOTATION]) return null;
   return {
     status: 'Unknown',

@@ -3,6 +3,7 @@
 import { parseTime } from '../../../base/time.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import type { Context, PlannedStep } from '../../base/context.ts';
+import { nullIfMissing, unlessForbidden } from '../../base/reads.ts';
 import { lastingUid } from '../../base/set-identity.ts';
 import { counted } from '../../base/text.ts';
 import { isDeployment, resourceOf, type WorkloadKind } from '../../workload/workload.ts';
@@ -35,19 +36,22 @@ async function needsRest({ clock }: Context, { stored: { store, backup }, at, is
   return !isLater(base.status.endedAt, at) && parseTime(at) <= clock.now();
 }
 
-/** The workload that has a backup's namespace and name now, if the user can read it. */
+/** The workload that has a backup's namespace and name now, if the user may read it. Any other failure rejects. */
 export async function liveSourceOf({ client }: Context, { metadata, spec }: Backup): Promise<KubeObject | undefined> {
   const get = (kind: WorkloadKind) =>
     client.get<KubeObject>({ ...resourceOf({ kind }), namespace: metadata.namespace }, spec.statefulSet);
-  return get('StatefulSet')
-    .catch(() => get('Deployment'))
-    .catch(() => undefined);
+  // A user may have the permission for only one of the kinds.
+  const find = (kind: WorkloadKind) => get(kind).catch(nullIfMissing).catch(unlessForbidden);
+  return (await find('StatefulSet')) ?? (await find('Deployment')) ?? undefined;
 }
 
 /** The running workload that the backup was taken from, if the restore needs more of its log. */
 export async function sourceOfRest(context: Context, request: Request): Promise<KubeObject | undefined> {
   const { backup } = request.stored;
-  const live = (await needsRest(context, request)) ? await liveSourceOf(context, backup) : undefined;
+  // Without the source, the plan reports where the stored log ends.
+  const live = (await needsRest(context, request))
+    ? await liveSourceOf(context, backup).catch(() => undefined)
+    : undefined;
   return live !== undefined && lastingUid(live) === backup.spec.uid ? live : undefined;
 }
 
