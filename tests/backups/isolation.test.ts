@@ -29,7 +29,7 @@ function database(address: string, archive: string) {
   const settings = [
     'hba_file=/config/hba',
     'log_connections=on',
-    'log_line_prefix=%h ',
+    'log_line_prefix=<%h> ',
     'wal_level=logical',
     'fsync=off',
     'archive_mode=$(ARCHIVE)',
@@ -43,7 +43,11 @@ function database(address: string, archive: string) {
       { name: 'archive', hostPath: { path: archive } },
     ],
     initContainers: [
-      { ...common, name: 'init', command: sh(`${configure}; touch /archive/$HERE; ${write('init', address)}`) },
+      {
+        ...common,
+        name: 'init',
+        command: sh(`${configure}; (umask 0; touch /archive/$HERE); ${write('init', address)}`),
+      },
     ],
     containers: [
       {
@@ -83,12 +87,11 @@ describe.skipIf(!canRun || !hasPostgres)('a database that is configured to reach
     (await where.ok(['exec', 'db-0', '-c', 'main', '--', 'psql', '-U', 'postgres', '-Atc', query])).trim();
 
   async function seenBySource() {
-    const lines = (await kube.ok(['logs', 'db-0', '-c', 'main'])).split('\n');
-    const others = lines.filter(
-      (line) =>
-        /connection (received|authorized)/.test(line) &&
-        !['[local]', '127.0.0.1', '::1', ownAddress].includes(line.split(' ')[0]),
-    );
+    const log = await kube.ok(['logs', 'db-0', '-c', 'main']);
+    // Other programs write to the same log, so an entry need not begin its line.
+    const others = [...log.matchAll(/<([^<>]*)> LOG: +connection (?:received|authorized).*/g)]
+      .filter(([, host]) => !['[local]', '127.0.0.1', '::1', ownAddress].includes(host))
+      .map(([entry]) => entry);
     return {
       connections: others.join('\n'),
       writes: await sql("select string_agg(distinct way, ' ') from writes"),
