@@ -91,7 +91,7 @@ const OWN_PROCESS = [
   'src/cli/**/*.test.ts',
   'src/store/backends/leave.test.ts',
   'tests/{docs/manual,packaging/assemble-image,promise/backup-format-3,promise/records}.test.ts',
-  'tests/operations/{protect-ownership,recover,s3-store,stops}.test.ts',
+  'tests/operations/{protect-ownership,recover,s3-store,stops,succession}.test.ts',
 ];
 const NOT_UNIT = [...SLOW, `tests/{${Object.keys(REAL)}}/**`, '**/node_modules/**'];
 

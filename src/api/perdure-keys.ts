@@ -52,7 +52,7 @@ export const PERDURE_KEYS: readonly PerdureKey[] = [
     ['data-profile', 'StatefulSet', 'a profile name', 'Selects the profile, regardless of the image name.', 'profiles.md'],
     ['snapshot-repository', 'StatefulSet', 'a repository name', 'Elasticsearch or OpenSearch keeps its backups there.', 'databases/elasticsearch.md#backups'],
     ['ignore-checks', 'StatefulSet', 'check IDs, comma-separated', '`perdure check` skips these checks.', 'reference/checks.md'],
-    ['let-go', 'DataPolicy', 'a member or action name, `acceptData` or `endPermit`', 'Overrides the policy once for that member, abandons that action, accepts a leader that has lost data, or stops waiting for a member.', 'data-policies.md#override-a-hold'],
+    ['let-go', 'DataPolicy', 'the name of a member, new workload or action, `acceptData` or `endPermit`', 'Overrides the policy once for that member or workload, abandons that action, accepts a leader that has lost data, or stops waiting for a member.', 'data-policies.md#override-a-hold'],
     ['volume-layout', 'PersistentVolumeClaim', '`disk`, `open`', 'The layout of its new volume, unless the StorageClass sets one.', 'volumes.md#layout-of-a-new-volume'],
     ['volume-expansion', 'StorageClass', '`offline`', 'Claim template expansion restarts pods to resize their file systems.', 'opt-ins.md#claim-template-expansion'],
     ['failure', 'Node', '`power-off`, `cut-off`', 'Injects a node failure.', 'faults.md#node-failures'],

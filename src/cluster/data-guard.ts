@@ -2,11 +2,12 @@ import type { Attributes, Judge } from '../apiserver/admission/plugin.ts';
 import { lookup } from '../apiserver/core.ts';
 import { amendSizes } from '../operations/growth/amend.ts';
 import type { Guard, GuardedWrite } from '../operations/policy/index.ts';
+import type { KubeObject } from '../schema/object.ts';
 
 /**
- * Returns the API server admission hook (`Judge`) that passes pod deletions, evictions and StatefulSet updates to the
- * DataPolicy guard. These requests wait while the guard is loading, so that no controller bypasses the guard after a
- * restart.
+ * Returns the API server admission hook (`Judge`) that passes pod deletions, evictions, StatefulSet updates and new
+ * workloads to the DataPolicy guard. These requests wait while the guard is loading, so that no controller bypasses the
+ * guard after a restart.
  */
 export function judgeWith(guard: Guard | Promise<Guard | null>): Judge {
   let ready = guard instanceof Promise ? null : guard;
@@ -55,6 +56,8 @@ export function guardedWrite(attributes: Attributes): GuardedWrite | null {
   const { kind, operation, subresource, object, old, user, deletion } = attributes;
   const { group, plural } = kind.definition;
   const common = { user: user.name, dryRun: attributes.dryRun, force: deletion?.gracePeriodSeconds === 0 };
+  if (group === 'apps' && operation === 'CREATE' && ['statefulsets', 'deployments'].includes(plural))
+    return { ...common, kind: 'create', object: { ...object, kind: kind.definition.kind } as unknown as KubeObject };
   if (group === 'apps' && plural === 'statefulsets') {
     if (operation !== 'UPDATE' || subresource === 'status' || old === null || object === null) return null;
     return { ...common, kind: 'update', object: old, next: object as unknown as typeof old };

@@ -43,6 +43,7 @@ it.for([
   [valid(-360, 6), 'warning CertificateExpiring'],
   [valid(-0.7, 0.3), ''],
   [valid(-90, -1), 'warning CertificateExpired'],
+  [{ collationMismatch: 'shop' }, 'warning CollationMismatch'],
   [{ oldest: { name: 'shop', age: 1.7e9 } }, 'warning TransactionIdsLow'],
 ] as const)('judges %j as "%s", which the gates do not see', ([service, expected]) => {
   const data = dataOf({ service });

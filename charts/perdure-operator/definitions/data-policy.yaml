@@ -364,7 +364,7 @@ spec:
                         description: The shard, if the database has several.
                         type: string
                       setUid:
-                        description: The UID of the StatefulSet. The record ends with it.
+                        description: The UID of the StatefulSet. A new StatefulSet on the same claim inherits the record.
                         type: string
                       member:
                         description: The name of the pod.
@@ -397,6 +397,72 @@ spec:
                         description: "Set while the leader does not have this data: reason, params and message."
                         type: object
                         x-kubernetes-preserve-unknown-fields: true
+                locations:
+                  description: Where each StatefulSet's data was last seen. A workload that would replace it without that data is refused.
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      statefulSet:
+                        description: The name of the StatefulSet.
+                        type: string
+                      setUid:
+                        description: Its UID.
+                        type: string
+                      podUid:
+                        description: The UID of the pod that had the data.
+                        type: string
+                      claim:
+                        description: The name of the claim.
+                        type: string
+                      claimUid:
+                        description: Its UID. The record applies while this claim exists.
+                        type: string
+                      directory:
+                        description: The data directory in the container.
+                        type: string
+                      path:
+                        description: Its path within the claim.
+                        type: string
+                      configured:
+                        description: The data directories that the pod's settings named.
+                        type: array
+                        items:
+                          type: string
+                      fileOptions:
+                        description: The options that chose which files the server loads.
+                        type: array
+                        items:
+                          type: string
+                      image:
+                        description: The database's image.
+                        type: string
+                      version:
+                        description: The version that the server reported.
+                        type: string
+                      protocol:
+                        description: The kind of server, as its clients see it.
+                        type: string
+                      release:
+                        description: The Helm release or application that the StatefulSet belongs to.
+                        type: string
+                      component:
+                        description: Its component label.
+                        type: string
+                      serviceName:
+                        description: Its governing Service.
+                        type: string
+                      database:
+                        description: The database that its variables name.
+                        type: string
+                      restoredBy:
+                        description: The token of the restore that created it.
+                        type: string
+                      beside:
+                        description: The workloads that have run beside it, or that an override has allowed.
+                        type: array
+                        items:
+                          type: string
                 action:
                   description: The long action in progress. While it exists, no other member is disrupted.
                   type: object

@@ -39,6 +39,16 @@ webhooks:
           || !(request.userInfo.username in ['system:serviceaccount:kube-system:node-controller', 'system:kube-controller-manager'])
           || !oldObject.status.conditions.exists(c, c.status == 'True' && has(c.reason) && c.reason == 'DeletionByTaintManager')
           || oldObject.status.conditions.exists(c, c.type == 'Ready' && c.status == 'True')
+  # Reviews new workloads that could replace a database. The operator limits it to the namespaces that have a DataPolicy.
+  - name: workloads.perdure.dev
+    admissionReviewVersions: [v1]
+    sideEffects: NoneOnDryRun
+    failurePolicy: Ignore
+    timeoutSeconds: 10
+    clientConfig: { service: { name: perdure-operator, namespace: {{ quote $.Release.Namespace }} } }
+    {{- include "perdure.scope" . }}
+    rules:
+      - { apiGroups: [apps], apiVersions: [v1], resources: [statefulsets, deployments], operations: [CREATE], scope: Namespaced }
 ---
 # Keeps the partition of a StatefulSet with a DataPolicy when a chart sets its own, and marks a pending rollout in the status.
 apiVersion: admissionregistration.k8s.io/v1

@@ -25,9 +25,14 @@ import {
 } from '../base/data-policy.ts';
 import type { Pod, StatefulSet } from '../base/observed.ts';
 import { nullIfMissing, unlessForbidden } from '../base/reads.ts';
-import { FORMER_UIDS_ANNOTATION, LINEAGE_ANNOTATION, ORIGINAL_UID_ANNOTATION } from '../base/set-identity.ts';
+import {
+  FORMER_UIDS_ANNOTATION,
+  LINEAGE_ANNOTATION,
+  ORIGINAL_UID_ANNOTATION,
+  RESTORE_ANNOTATION,
+} from '../base/set-identity.ts';
 import { DATA_PROFILES } from '../databases/profile.ts';
-import { claimSizesOf, claimUidsOf, namedClaimsOf, RESTORE_ANNOTATION } from '../workload/claims.ts';
+import { claimSizesOf, claimUidsOf, namedClaimsOf } from '../workload/claims.ts';
 import { isServiceOf, namesNeeded } from '../workload/references.ts';
 import { isDeployment } from '../workload/workload.ts';
 import { withClaimMetadata } from './claim-metadata.ts';

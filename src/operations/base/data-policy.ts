@@ -9,6 +9,7 @@ export const DATA_POLICIES: ResourceId = { group: 'perdure.dev', version: 'v1alp
  * A DataPolicy annotation that overrides the policy's safety checks (its gates) once. Its value names one of these:
  * - a pod, which may then bypass the gates
  * - a StatefulSet, whose next change may then bypass the gates
+ * - a workload that does not exist yet, which may then be created without the policy's data
  * - an action, which is then abandoned
  */
 export const OVERRIDE_ANNOTATION = 'perdure.dev/let-go';
@@ -157,6 +158,35 @@ export interface RestartStatus extends DataCopy {
   readonly phase: 'Kept' | 'PuttingBack' | 'Failed';
 }
 
+/** Where a StatefulSet's data was last seen. The record outlives the StatefulSet, and applies while the claim exists. */
+export interface DataLocation {
+  readonly statefulSet: string;
+  readonly setUid: string;
+  /** The pod that had the data. */
+  readonly podUid: string;
+  readonly claim: string;
+  readonly claimUid: string;
+  /** The data directory in the container, and its path within the claim. */
+  readonly directory: string;
+  readonly path: string;
+  /** The data directories that the pod's settings named, and the options that chose among their files. */
+  readonly configured: readonly string[];
+  readonly fileOptions: readonly string[];
+  readonly image: string;
+  readonly version: string;
+  /** The kind of server, as its clients see it. */
+  readonly protocol: string;
+  /** Each of these is empty if the StatefulSet has none. */
+  readonly release: string;
+  readonly component: string;
+  readonly serviceName: string;
+  readonly database: string;
+  /** The token of the restore that created the StatefulSet. */
+  readonly restoredBy: string;
+  /** The workloads that have run beside this one, or that an override has allowed. */
+  readonly beside: readonly string[];
+}
+
 /** The data formats that an image was observed to work with. */
 export interface ObservedFormat {
   readonly image: string;
@@ -268,6 +298,7 @@ export interface PolicyStatus extends StoredReason {
   readonly heldEvictions?: readonly HeldEviction[];
   readonly health?: HealthStatus;
   readonly history?: readonly KnownData[];
+  readonly locations?: readonly DataLocation[];
   readonly action?: ActionStatus;
   /** The profile's `afterRollout` is still to run. */
   readonly afterRolloutDue?: boolean;
@@ -349,3 +380,9 @@ export function policySpec(policy: KubeObject | undefined): PolicySpec {
     allowDataLoss: rollout.allowDataLoss === true,
   };
 }
+
+/** Where the data that a policy protects was last seen. */
+export const protectedLocations = (policy: DataPolicy): readonly DataLocation[] =>
+  policySpec(policy).allowDataLoss
+    ? []
+    : (policy.status?.locations ?? []).filter(({ statefulSet }) => setsOf(policy).includes(statefulSet));

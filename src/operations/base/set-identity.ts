@@ -10,6 +10,12 @@ import type { KubeObject } from '../../schema/object.ts';
  */
 export const ORIGINAL_UID_ANNOTATION = 'perdure.dev/original-uid';
 
+/**
+ * This annotation identifies the restore that created an object. When a restore cleans up, it deletes only objects with
+ * this annotation.
+ */
+export const RESTORE_ANNOTATION = 'perdure.dev/restore';
+
 /** Records, as JSON, which workload and claims a restored workload has succeeded. */
 export const LINEAGE_ANNOTATION = 'perdure.dev/lineage';
 

@@ -37,6 +37,8 @@ const CAUSES: Readonly<Record<string, readonly [CheckSeverity, string]>> = {
     'The members report another problem, such as refused writes, broken replication or different data',
   ],
   'evicted-repeatedly': ['warning', 'The kubelet keeps evicting a pod'],
+  'data-left-behind': ['warning', 'An unused claim has the data of an earlier database'],
+  'frozen-image': ['risk', 'An image is from an archive that gets no updates'],
   'floating-image': ['risk', 'An image has no tag, or the tag `latest`'],
   'governing-service': ['warning', 'The governing Service is missing, is not headless, or selects other pods'],
   'held-by-policy': ['warning', 'The DataPolicy is holding a rollout or scale-down'],

@@ -6,7 +6,7 @@ import type { KubeObject } from '../../schema/object.ts';
 import { isStatus } from '../../schema/status.ts';
 import type { Context } from '../base/context.ts';
 import { nullIfMissing } from '../base/reads.ts';
-import { RESTORE_ANNOTATION } from '../workload/claims.ts';
+import { RESTORE_ANNOTATION } from '../base/set-identity.ts';
 import { onceQuotaAllows, type QuotaWait } from '../workload/pods/admit.ts';
 import { deleteVolumeWith } from '../workload/pods/claims.ts';
 import { untilGone } from '../workload/pods/wait.ts';

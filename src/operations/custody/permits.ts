@@ -3,7 +3,7 @@
 import type { Target } from '../../client/client.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import type { Context } from '../base/context.ts';
-import { RESTORE_ANNOTATION } from '../workload/claims.ts';
+import { RESTORE_ANNOTATION } from '../base/set-identity.ts';
 import { nameOf } from '../workload/objects.ts';
 import type { Verdict } from './decide.ts';
 import type { JournalState, RestoreRecord } from './record.ts';

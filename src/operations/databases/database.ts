@@ -18,6 +18,10 @@ export interface Database {
    * backups: `profile` has a separate list of the images that support those.
    */
   readonly images: RegExp;
+  /** The database whose clients can use this one instead. Default: `name`. */
+  readonly protocol?: string;
+  /** Matches the variables that name the database that an entrypoint creates for the application. */
+  readonly databaseVariables?: RegExp;
   /** Matches the file name of the server executable. */
   readonly server: RegExp;
   /** One member accepts writes and the others replicate it. */
@@ -116,6 +120,8 @@ interface Storage {
   readonly data: DirectorySettings;
   /** The write-ahead log, if it can have a separate directory. */
   readonly log?: DirectorySettings;
+  /** Matches the options that choose which files of the data directory the server loads. It needs the flag `g`. */
+  readonly fileOptions?: RegExp;
   /** Where images commonly keep data, besides the volumes of `families`. Used when the image is not recognized. */
   readonly usualPaths: readonly string[];
   /** Configuration files and directories that the server reads without being told to. */

@@ -111,3 +111,10 @@ export function configuredIn(container: Container, set: StatefulSet): readonly s
     database === undefined ? [] : directoriesOf(database, container, set, new World(NOTHING_OBSERVED, 0));
   return directories.flatMap(({ holds, path }) => (holds === 'data' && path) || []);
 }
+
+/** Where a server that uses the directories `used` will look, once its settings name `gets` instead of `had`. */
+export const nextDirectories = (
+  used: readonly string[],
+  had: readonly string[],
+  gets: readonly string[],
+): readonly string[] => (gets.length === 0 || gets.join() === had.join() ? used : gets);

@@ -34,6 +34,8 @@ export interface Service {
   readonly certificate?: Validity | null | undefined;
   /** The database whose oldest unfrozen transaction is closest to wraparound. */
   readonly oldest?: { readonly name: string; readonly age: number } | undefined;
+  /** A database whose indexes were built with another version of the library that sorts its text. */
+  readonly collationMismatch?: string | null | undefined;
   /** Why Perdure could not log in, if the member's other facts come from a supervisor. */
   readonly loginError?: string;
 }
@@ -44,6 +46,7 @@ export type LoggedTrouble =
   | 'LockTableFull'
   | 'CorruptionLogged'
   | 'OpenFilesExhausted'
+  | 'CollationMismatchLogged'
   | 'SequenceExhausted'
   | 'ConnectionsRejected'
   | 'CertificateRejected';

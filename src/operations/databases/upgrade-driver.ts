@@ -5,6 +5,8 @@ import type { Session } from './driver.ts';
 import { compare } from './upgrade-paths.ts';
 
 export interface UpgradeDriver {
+  /** Why a release cannot read the files of another, apart from the release rules. */
+  readonly whyUnreadable?: (from: Release, to: Release) => string | undefined;
   readonly prerequisites?: readonly Prerequisite[];
   /** What is left for the user to do after this upgrade. */
   readonly notes?: (hop: Hop) => readonly string[];
@@ -14,7 +16,7 @@ export interface UpgradeDriver {
   readonly sortOrder?: SortOrder;
 }
 
-interface Release {
+export interface Release {
   readonly image: string;
   readonly version: string;
 }

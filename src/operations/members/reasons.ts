@@ -93,6 +93,10 @@ export const clients = reasons({
   CertificateRejected: (p: Dated) => `a client rejected the certificate of ${p.member} as expired at ${p.time}`,
   TransactionIdsLow: (p: Member & { database: string }) =>
     `database ${p.database} on ${p.member} is running out of transaction IDs, and will then refuse writes`,
+  CollationMismatch: (p: Member & { database: string }) =>
+    `database ${p.database} on ${p.member} has a collation version mismatch, so its indexes on text may miss rows and accept duplicates`,
+  CollationMismatchLogged: (p: Dated) =>
+    `${p.member} logged a collation version mismatch at ${p.time}, so indexes with that collation may miss rows and accept duplicates`,
   ProcessKilled: (p: Dated) => `a server process of ${p.member} was killed by a signal at ${p.time}`,
   SharedMemoryFull: (p: Dated) => `a query on ${p.member} failed at ${p.time}, because /dev/shm is too small`,
   LockTableFull: (p: Dated) =>

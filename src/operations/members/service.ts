@@ -47,12 +47,14 @@ function ofLogin(member: string, error: string, symptoms: Symptoms | undefined):
 }
 
 function ofService(member: string, service: Service, now: number): readonly Notice[] {
-  const { connections = [], lockWait, certificate, oldest } = service;
+  const { connections = [], lockWait, certificate, oldest, collationMismatch } = service;
   const notices = connections.flatMap((slots) => ofSlots(member, slots));
   if (lockWait) notices.push({ severity: 'warning', why: clients.LockWaits({ member, ...lockWait }) });
   if (certificate) notices.push(...ofCertificate(member, certificate, now));
   if (oldest && oldest.age >= FAILSAFE_AGE)
     notices.push({ severity: 'warning', why: clients.TransactionIdsLow({ member, database: oldest.name }) });
+  if (collationMismatch)
+    notices.push({ severity: 'warning', why: clients.CollationMismatch({ member, database: collationMismatch }) });
   return notices;
 }
 

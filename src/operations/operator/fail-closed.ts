@@ -1,4 +1,5 @@
 import type { KubeObject } from '../../schema/object.ts';
+import { DATABASES } from '../databases/index.ts';
 import { TAINT_EVICTION } from '../policy/lost-node.ts';
 import { type Webhook, webhooksOf } from './configuration.ts';
 import { IS_PROBE } from './probe.ts';
@@ -10,6 +11,8 @@ import { IS_PROBE } from './probe.ts';
 export const FAIL_CLOSED_ANNOTATION = 'perdure.dev/fail-closed';
 const GENERAL = 'members.perdure.dev';
 const PROTECTED = 'protected.members.perdure.dev';
+export const WORKLOADS_WEBHOOK = 'workloads.perdure.dev';
+const PROTECTED_WORKLOADS = 'protected.workloads.perdure.dev';
 const CONDITION = 'has-a-data-policy';
 /**
  * The maximum length of the list of names in a match condition. CEL limits the whole expression to 100,000 characters.
@@ -42,15 +45,35 @@ const LISTED = /^\(.*? in (\[.*?\])/;
 
 const namespaceOf = (key: string): string => key.split('/')[0] ?? '';
 
+const inNamespacesOf = (sets: readonly string[]): string =>
+  `request.namespace in ${JSON.stringify([...new Set(sets.map(namespaceOf))].sort())}`;
+
 /**
  * Builds the CEL expression that matches requests about these StatefulSets, given as `namespace/name`. If there are too
  * many to list, the expression matches their whole namespaces.
  */
 function hasPolicy(sets: readonly string[]): string {
   const names = JSON.stringify(sets.toSorted());
-  return names.length <= MAX_LIST_LENGTH
-    ? `(request.namespace + '/' + ${SET_NAME}) in ${names}`
-    : `request.namespace in ${JSON.stringify([...new Set(sets.map(namespaceOf))].sort())}`;
+  return names.length <= MAX_LIST_LENGTH ? `(request.namespace + '/' + ${SET_NAME}) in ${names}` : inNamespacesOf(sets);
+}
+
+/** Matches a workload that has the image of a known database. */
+const HAS_DATABASE_IMAGE = `object.spec.template.spec.containers.exists(c, has(c.image) && c.image.matches(${JSON.stringify(
+  `(^|/)(${DATABASES.map(({ images }) => images.source.replace(/[$^]/g, '')).join('|')})([:@]|$)`,
+)}))`;
+
+/** Limits the review of new workloads to the namespaces of `sets`. Only databases may have to wait for an operator. */
+function forWorkloads(webhook: Webhook, sets: readonly string[], failsClosed: boolean): readonly Webhook[] {
+  const conditions = (webhook.matchConditions ?? []).filter(({ name }) => name !== CONDITION);
+  const only = (...parts: readonly string[]) => [
+    ...conditions,
+    { name: CONDITION, expression: [inNamespacesOf(sets), ...parts].join(' && ') },
+  ];
+  if (!failsClosed) return [{ ...webhook, matchConditions: only() }];
+  return [
+    { ...webhook, matchConditions: only(`!${HAS_DATABASE_IMAGE}`) },
+    { ...webhook, name: PROTECTED_WORKLOADS, failurePolicy: 'Fail', matchConditions: only(HAS_DATABASE_IMAGE) },
+  ];
 }
 
 /**
@@ -65,7 +88,8 @@ function hasPolicy(sets: readonly string[]): string {
 export function withFailClosed(configuration: KubeObject, sets: readonly string[]): readonly Webhook[] {
   const isWanted = configuration.metadata.annotations?.[FAIL_CLOSED_ANNOTATION] === 'true' && sets.length > 0;
   return webhooksOf(configuration).flatMap((webhook): readonly Webhook[] => {
-    if (webhook.name === PROTECTED) return [];
+    if ([PROTECTED, PROTECTED_WORKLOADS].includes(webhook.name)) return [];
+    if (webhook.name === WORKLOADS_WEBHOOK) return forWorkloads(webhook, sets, isWanted);
     if (webhook.name !== GENERAL) return [webhook];
     const { matchConditions: all = [], ...rest } = webhook;
     const conditions = all.filter(({ name }) => name !== CONDITION);

@@ -10,6 +10,8 @@ import { ManualClock } from '../../client/testing/manual-clock.ts';
 import { startCluster, type TestCluster } from '../../testing/index.ts';
 import { withoutOverrideHint } from '../base/data-policy.ts';
 import { DATA_POLICIES, type DataPolicy, IDLE_PARTITION, OVERRIDE_ANNOTATION } from '../policy/index.ts';
+import { refusalReason } from '../policy/refusal.ts';
+import { traitsOf } from '../policy/succession/traits.ts';
 import { MUTATING, VALIDATING, WEBHOOK } from './configuration.ts';
 import { runOperator } from './run.ts';
 
@@ -123,6 +125,32 @@ it('works on another cluster with the rights of its manifest', async () => {
   await cluster.client.create(VALIDATING, { ...registered, metadata: { ...registered.metadata, resourceVersion: '' } });
   await readiness('MemberStateUnknown');
 
+  // Simulated members report nothing, so the test records where their data is.
+  const claim = await cluster.client.get(
+    { ...PODS, ...IN_DEFAULT, resource: 'persistentvolumeclaims' },
+    `data-${NAME}-0`,
+  );
+  const { spec } = await cluster.client.get(SETS, NAME);
+  const location = {
+    ...traitsOf(changed, spec.template.spec.containers[0]),
+    claim: claim.metadata.name,
+    claimUid: claim.metadata.uid,
+    directory: '/data',
+    beside: [],
+  };
+  await cluster.client.patch(POLICIES, NAME, 'merge', { status: { locations: [location] } }, 'status');
+  const deploy = (image: string, namespace = 'default') => {
+    const template = { metadata: spec.template.metadata, spec: { containers: [{ name: 'db', image }] } };
+    const deployment = {
+      apiVersion: 'apps/v1',
+      kind: 'Deployment',
+      metadata: { name: NAME },
+      spec: { selector: spec.selector, template },
+    };
+    return cluster.client.create({ ...SETS, resource: 'deployments', namespace }, deployment, { dryRun: true });
+  };
+  expect(await deploy(location.image).catch(refusalReason)).toMatchObject({ reason: 'ReplacesDatabase' });
+
   // A replica that does not answer: requests about the set with a policy are denied, all others are admitted.
   await cluster.apply(example('ledger-store/ledger-store.yaml').replaceAll(NAME, 'other'));
   await cluster.waitFor(pods, 'other-0', () => true, 60_000);
@@ -135,6 +163,9 @@ it('works on another cluster with the rights of its manifest', async () => {
   await expect(cluster.client.patch(SETS, NAME, 'merge', { spec: { replicas: 1 } }, 'scale', dryRun)).rejects.toThrow(
     failed,
   );
+  await expect(deploy(location.image)).rejects.toThrow('failed calling webhook "protected.workloads.perdure.dev"');
+  await deploy(location.image, 'perdure');
+  await deploy('example/postgres-exporter:1');
   await cluster.client.delete(pods, 'other-0', { ...dryRun, gracePeriodSeconds: 0 });
   await cluster.client.patch(SETS, 'other', 'merge', { spec: { replicas: 1 } }, 'scale', dryRun);
 
@@ -144,7 +175,7 @@ it('works on another cluster with the rights of its manifest', async () => {
     ...{ client, signal: again.signal, namespace: 'perdure', webhookPort: port },
   });
   await partition(0);
-  await cluster.waitFor(VALIDATING, WEBHOOK, ({ webhooks }) => webhooks.length === 1, 60_000);
+  await cluster.waitFor(VALIDATING, WEBHOOK, ({ webhooks }) => webhooks.length === 2, 60_000);
   again.abort();
   await restarted;
   client.close();

@@ -9,6 +9,7 @@ import { amendSizes } from '../growth/amend.ts';
 import type { ReviewContext } from '../policy/guard.ts';
 import { answerMutatingReview, DATA_POLICIES, type Review } from '../policy/index.ts';
 import { readPolicyOf } from '../policy/reader.ts';
+import { isNewWorkload } from '../policy/review.ts';
 import { CallerTokens } from './caller-token.ts';
 import { readValidating, WEBHOOK } from './configuration.ts';
 import type { KeysOptions } from './keys.ts';
@@ -32,7 +33,7 @@ const READY_WITHIN_MS = 3000;
 
 interface WebhookOptions extends KeysOptions {
   readonly port: number;
-  /** Answers a validating review about a StatefulSet that has a policy. */
+  /** Answers a validating review about a new workload, or a StatefulSet that has a policy. */
   readonly validate: (review: Review, context: ReviewContext) => Promise<object>;
   /** Receives the time that a validating review took, apart from querying the members. */
   readonly onReviewed?: (ms: number) => void;
@@ -92,6 +93,7 @@ function validated(review: Review, url: string, callers: CallerTokens, options: 
   const decide = async (): Promise<object> => {
     if (!(await callers.accepts(url))) return retryLater(review, 'the operator could not authenticate this review');
     if (isProbe(review)) return replyTo(review, PROBE_DENIAL);
+    if (isNewWorkload(review)) return options.validate(review, {});
     // Read the policy directly, because a cache with a stalled watch would miss a new policy.
     const policy = await readPolicyOf(options.client, namespace, set);
     let queryMs = 0;

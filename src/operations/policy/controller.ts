@@ -52,6 +52,7 @@ import {
   withWebhooks,
 } from './status.ts';
 import { OutdatedCrd, storeStatus } from './store.ts';
+import { withLocations } from './succession/locations.ts';
 
 const WORKERS = 8;
 /**
@@ -330,14 +331,19 @@ export class DataPolicies {
   }
 
   async #observe(before: PolicyTarget): Promise<Observation> {
-    const { clock } = this.#options;
+    const { client, clock, onError } = this.#options;
     const startedAt = clock.monotonic();
     const answers = await this.#database.query(before);
     const data = answers && this.#logs ? withLogFindings(answers, await this.#logs.of(before)) : answers;
     const { facts } = before.snapshot;
     const next = facts.condemned[0] ?? outdatedOf(facts).at(-1)?.pod;
     const target = await this.#reader.withRenewal(await this.#reader.withClaimsOf(next, before));
-    const snapshot = withAnswers(target.snapshot, data, clock.now());
+    const answered = withAnswers(target.snapshot, data, clock.now());
+    // The gates do not depend on the locations, and the next query tries again.
+    const snapshot = await withLocations(client, answered).catch((error: unknown) => {
+      onError?.(keyOf(target.policy), error);
+      return answered;
+    });
     this.#queries.record(keyOf(target.policy), snapshot, startedAt, this.#policies.size);
     return { ...target, snapshot };
   }

@@ -2,6 +2,7 @@ import { parseTime, rfc3339 } from '../../base/time.ts';
 import { kubectl } from '../base/commands.ts';
 import { type ActionStatus, OVERRIDE_ANNOTATION, type Permit, type Phase } from '../base/data-policy.ts';
 import { isReady } from '../base/facts/pod-facts.ts';
+import type { SetFacts } from '../base/facts/set-facts.ts';
 import type { Pod } from '../base/observed.ts';
 import type { Reason } from '../base/reason.ts';
 import { withOverrideWarning } from './data-gates.ts';
@@ -88,7 +89,7 @@ export const lapsed = (permit: Permit, pod: Pod | null): Permit | undefined =>
   pod !== null && isReady(pod) ? undefined : { ...permit, reason: 'Stop', uid: '' };
 
 export const overrideCommand = (
-  { facts, policy }: Pick<PolicySnapshot, 'facts' | 'policy'>,
+  { facts, policy }: { readonly facts: Pick<SetFacts, 'namespace' | 'name'>; readonly policy?: string },
   subject: string,
 ): string => {
   const { namespace } = facts;

@@ -1,9 +1,10 @@
 import type { StatefulSet } from '../base/observed.ts';
 import type { Reason } from '../base/reason.ts';
 import { imageName } from '../databases/image-name.ts';
+import { compare, versionIn } from '../databases/upgrade-paths.ts';
 import { gate } from './reasons.ts';
 import { dataImage, imageOf, type PolicySnapshot, reportOf } from './snapshot.ts';
-import { versionBarrier } from './version-barrier.ts';
+import { imageBarrier, versionBarrier } from './version-barrier.ts';
 
 /**
  * Returns a member's data format. If the member reports none, assumes the newest format observed with the member's
@@ -21,13 +22,16 @@ function formatOf(name: string, snapshot: PolicySnapshot): string | null {
   return snapshot.status.formats?.find((each) => each.image === image)?.formats.at(-1) ?? null;
 }
 
-/** The version in a tag; null for `latest` and the like. */
-const versionOf = (image: string): string | null => /^v?(\d.*)$/.exec(imageName(image).tag)?.[1] ?? null;
+/** The numbers with which a tag begins, without a suffix such as `-debian-12-r4`. Null for `latest` and the like. */
+function versionOf(image: string): string | null {
+  const { tag } = imageName(image);
+  return /(^|-)pg\d/.test(tag) ? versionIn(image) : (/^v?(\d+([.-]\d+)*)/.exec(tag)?.[1]?.replaceAll('-', '.') ?? null);
+}
 
 /** Negative if the first image is older. Null if a tag has no version. */
 function compareVersions(one: string, other: string): number | null {
   const [a, b] = [versionOf(one), versionOf(other)];
-  return a === null || b === null ? null : a.localeCompare(b, undefined, { numeric: true });
+  return a === null || b === null ? null : compare(a, b);
 }
 
 /**
@@ -57,7 +61,8 @@ export function formatBarrier(
     const format = formatOf(name, snapshot);
     return format !== null && !reads(format);
   });
-  if (members.length === 0) return versionBarrier(names, snapshot, image, set);
+  if (members.length === 0)
+    return versionBarrier(names, snapshot, image, set) ?? imageBarrier(names, snapshot, image, set);
   const params = { members, format: formatOf(members[0]!, snapshot) ?? '', image };
   return known === undefined
     ? gate.ImageOlderThanData(params)

@@ -19,13 +19,14 @@ import { whyNextStartDiffers } from './next-start.ts';
 import { indexBySet } from './policy-index.ts';
 import { PolicyReader, type PolicyTarget, stateOf } from './reader.ts';
 import { about, gate, progress } from './reasons.ts';
-import { Refusal } from './refusal.ts';
+import { type Refusal, refusalOf } from './refusal.ts';
 import { mayBeRejected, whyChangeRejected } from './replace.ts';
 import { SlowQueries } from './slow-queries.ts';
 import type { PolicySnapshot } from './snapshot.ts';
 import { withAnswers, withEvents, withPhase } from './status.ts';
 import { judgeStop, judgeWithoutQuery, type StopRequest, type Verdict } from './stop.ts';
 import { storeEvent, storeStatus, storeSwitchover } from './store.ts';
+import { admitWorkload } from './succession/admit.ts';
 import { followerToEvictFirst, lastLeaderEvent } from './switchovers.ts';
 
 export interface ReviewContext {
@@ -37,8 +38,8 @@ export interface ReviewContext {
 
 /** An API write that is under admission review. */
 export interface GuardedWrite extends ReviewContext {
-  readonly kind: 'delete' | 'evict' | 'update';
-  /** The pod to delete or evict, or the StatefulSet before the update. */
+  readonly kind: 'create' | 'delete' | 'evict' | 'update';
+  /** The workload to create, the pod to delete or evict, or the StatefulSet before the update. */
   readonly object: KubeObject;
   /** The StatefulSet after the update. */
   readonly next?: KubeObject;
@@ -69,7 +70,7 @@ interface GuardOptions extends DatabaseClientOptions {
   readonly onError?: ((key: string, error: unknown) => void) | undefined;
 }
 
-/** Rejects unsafe evictions, deletions and StatefulSet updates, inside our API server or as another cluster's admission webhook. */
+/** Rejects unsafe evictions, deletions, StatefulSet updates and new workloads, inside our API server or as another cluster's admission webhook. */
 export class Guard {
   readonly #options: GuardOptions;
   readonly #reader: PolicyReader;
@@ -105,6 +106,11 @@ export class Guard {
    */
   judge(write: GuardedWrite): Promise<void> | null {
     const { object, kind, user } = write;
+    if (kind === 'create') {
+      const { client, clock, informers } = this.#options;
+      const cached = informers?.informer(DATA_POLICIES).list(object.metadata.namespace);
+      return cached?.length === 0 ? null : admitWorkload(client, clock, write);
+    }
     if (kind === 'update') return this.#mayHavePolicy(keyOf(object)) ? this.#judgeChange(write) : null;
     const owner = controllerOf(object);
     if (owner?.kind !== 'StatefulSet' || NODES.test(user)) return null;
@@ -267,17 +273,17 @@ export class Guard {
   }
 
   #refuseStop(write: GuardedWrite, found: PolicyTarget, verdict: Exclude<Verdict, { kind: 'allowed' }>): Refusal {
-    if (verdict.kind === 'refused') return new Refusal(write, verdict.why, found.snapshot);
+    if (verdict.kind === 'refused') return refusalOf(write, verdict.why, found.snapshot);
     if (verdict.kind === 'prepare') {
       const { progress: cause, error } = verdict.action;
-      return new Refusal(
+      return refusalOf(
         write,
         gate.PreparingToStop({ ...(cause && { cause }), ...(error && { error }) }),
         found.snapshot,
       );
     }
     const { from, to } = verdict.switchover;
-    return new Refusal(write, gate.SwitchoverPending({ from, to }), found.snapshot);
+    return refusalOf(write, gate.SwitchoverPending({ from, to }), found.snapshot);
   }
 
   /** Stores a switchover, and then requests it without waiting for the result. */
@@ -301,7 +307,7 @@ export class Guard {
     if (found === null) return;
     const why = await whyChangeRejected(object, next, found.snapshot, () => this.#queried(found, write));
     if (why === null) return;
-    if (found.snapshot.override !== name) throw new Refusal(write, why, found.snapshot);
+    if (found.snapshot.override !== name) throw refusalOf(write, why, found.snapshot);
     if (!dryRun) await storeStatus(this.#options.client, found.policy, found.policy.status ?? {}, true);
   }
 }

@@ -25,6 +25,7 @@ import type { Reads } from './cached-reads.ts';
 import { gate } from './reasons.ts';
 import { activeSet, allMembers, governedSets } from './sets.ts';
 import type { ObjectSnapshot } from './snapshot.ts';
+import { withSuccessors } from './succession/locations.ts';
 
 export interface ReaderOptions {
   readonly client: Reads;
@@ -97,7 +98,7 @@ export class PolicyReader {
     const now = clock.now();
     const world = new World({ ...NOTHING_OBSERVED, statefulSets: [...sets, ...discovered], pods }, now);
     const governed = sets.map((set) => setFacts(set, world));
-    const { status = {} } = policy;
+    const status = await withSuccessors(client, policy, sets);
     const facts = governed.find((each) => each.name === name) ?? activeSet(governed, status);
     const partners = [
       ...governed.filter((each) => each !== facts).map((each) => ({ facts: each, governed: true })),

@@ -98,6 +98,9 @@ export const gate = reasons({
   ImageNeedsConversion: (p: { member: string; format: string; image: string }) =>
     `${p.member} has data in format ${p.format}, on which ${p.image} cannot start. Keep the major version, or convert the data with "perdure upgrade"`,
   NoUpgradePath: (p: { image: string; error: string }) => `${p.image} is not a supported upgrade: ${p.error}`,
+  ImageCannotTakeOver: (p: { error: string }) => `the new image cannot start on this data: ${p.error}`,
+  ReplacesDatabase: (p: { name: string; claim: string; directory: string; error: string }) =>
+    `it would take the place of sts/${p.name} without its data, which is in ${p.directory} on claim ${p.claim}: ${p.error}. If this is a Helm upgrade, roll it back, because it may already have changed Services and Secrets. To move the data, see docs/change-chart.md`,
   VotersUnknown: (_: None) => 'none of the remaining members reports the number of voters',
   MemberIdUnknown: (_: None) => 'it does not report its member ID',
   QuorumLostByRemoval: (p: { responding: number; voters: number; quorum: number }) =>
@@ -140,6 +143,8 @@ export const gate = reasons({
 export const progress = reasons({
   StatefulSetNotFound: (p: { name: string; namespace: string }) =>
     `StatefulSet ${p.name} not found in namespace ${p.namespace}. A DataPolicy must have the name of its StatefulSet, or list it in spec.sets`,
+  ReplacementAllowed: (p: { name: string; claim: string; user: string }) =>
+    `${p.user} has used an override to create ${p.name} without the data on claim ${p.claim}`,
   StatefulSetHasPolicy: (p: { name: string; policy: string }) =>
     `StatefulSet ${p.name} already has DataPolicy ${p.policy}. Delete one of the two policies, or change spec.sets`,
   ProfilesDiffer: (p: { profiles: readonly string[] }) =>

@@ -27,11 +27,16 @@ interface Answer extends Pick<Review, 'apiVersion' | 'kind'> {
   readonly response: { readonly uid: string; readonly allowed: boolean; readonly status?: Status };
 }
 
+export const isNewWorkload = ({ request: { resource, oldObject } }: Review): boolean =>
+  ['statefulsets', 'deployments'].includes(resource.resource) && oldObject === null;
+
 /** The write under review. Null if the write cannot endanger data. */
-async function writeOf({ request }: Review, client: Client): Promise<GuardedWrite | null> {
+async function writeOf(review: Review, client: Client): Promise<GuardedWrite | null> {
+  const { request } = review;
   const { resource, subResource, namespace, name, object, oldObject, userInfo, options } = request;
   const user = userInfo.username ?? '';
   const dryRun = request.dryRun === true;
+  if (isNewWorkload(review)) return object && { user, dryRun, force: false, kind: 'create', object };
   if (resource.resource === 'statefulsets') {
     if (object === null || oldObject === null) return null;
     const common = { user, dryRun, force: false, kind: 'update' } as const;

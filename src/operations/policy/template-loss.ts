@@ -1,10 +1,11 @@
 // Whether a member would still find its data with the new pod template. ConfigMaps are not read.
+
 import { posix } from 'node:path';
-import { mountHolding, outlivesPod, withPodSpec } from '../base/facts/lasting.ts';
+import { outlivesPod, storedAt, withPodSpec } from '../base/facts/lasting.ts';
 import type { Container, Pod, StatefulSet } from '../base/observed.ts';
 import type { Reason } from '../base/reason.ts';
 import { shortened } from '../base/text.ts';
-import { configuredIn } from '../databases/directories.ts';
+import { configuredIn, nextDirectories } from '../databases/directories.ts';
 import { isEmpty } from '../members/lineage.ts';
 import { containerFor } from '../members/select.ts';
 import { responds } from '../members/verdicts.ts';
@@ -13,9 +14,8 @@ import { type PolicySnapshot, reportOf } from './snapshot.ts';
 
 /** Returns where a container path is stored: the persistent volume, followed by the path within that volume. */
 function placeOf(path: string, container: Container, set: StatefulSet): string | undefined {
-  const mount = mountHolding(path, container);
-  if (mount === undefined || !outlivesPod(mount.name, set)) return undefined;
-  return posix.join(mount.name, mount.subPath ?? mount.subPathExpr ?? '', posix.relative(mount.mountPath, path));
+  const stored = storedAt(path, container);
+  return stored && outlivesPod(stored.volume, set) ? posix.join(stored.volume, stored.path) : undefined;
 }
 
 /**
@@ -30,8 +30,7 @@ export function lossByTemplate(pod: Pod, snapshot: PolicySnapshot): Reason | nul
   if (spec.allowDataLoss || !report || !responds(report) || isEmpty(report) || !before || !after) return null;
   const [had, gets] = [configuredIn(before, running), configuredIn(after, facts.set)];
   const used = report.directory?.startsWith('/') ? [report.directory] : had;
-  const next = gets.length === 0 || gets.join() === had.join() ? used : gets;
-  const places = next.map((path) => placeOf(path, after, facts.set));
+  const places = nextDirectories(used, had, gets).map((path) => placeOf(path, after, facts.set));
   const directory = used.find((path) => ![undefined, ...places].includes(placeOf(path, before, running)));
   if (directory !== undefined) return gate.TemplateMovesData({ directory: shortened(directory) });
   return profile?.whyUnreadable?.(report, before, after) ?? null;

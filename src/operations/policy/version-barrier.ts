@@ -1,9 +1,16 @@
-// Recognizes a newer image that cannot start on a member's data, from the version in its tag.
+// Recognizes an image that cannot start on a member's data, from its name and the version in its tag.
 
+import { parsedObject } from '../../base/json.ts';
+import type { Rollout } from '../base/facts/unfinished-upgrade.ts';
+import { UPGRADE_ANNOTATION } from '../base/facts/unfinished-upgrade.ts';
 import type { StatefulSet } from '../base/observed.ts';
+import { NOTHING_OBSERVED } from '../base/observed.ts';
 import type { Reason } from '../base/reason.ts';
-import { rulesOf } from '../databases/day-two.ts';
+import { World } from '../base/world.ts';
+import { rulesOf, upgradeOf } from '../databases/day-two.ts';
+import { whyImageCannotTakeOver } from '../databases/image-change.ts';
 import { imageName } from '../databases/image-name.ts';
+import { roleOf } from '../databases/roles.ts';
 import { compare, type ReleaseRules, seriesOf, versionIn, whyNoPath } from '../databases/upgrade-paths.ts';
 import { gate } from './reasons.ts';
 import { imageOf, type PolicySnapshot, reportOf } from './snapshot.ts';
@@ -47,6 +54,31 @@ export function versionBarrier(
       return gate.ImageNeedsConversion({ member, format, image });
     const error = whyNoPath(report, to, rules);
     if (error !== undefined) return gate.NoUpgradePath({ image, error });
+  }
+  return null;
+}
+
+/** Whether `perdure upgrade` has set this image. It has then made the same judgement, which the user may have overruled. */
+const isSetByUpgrade = (image: string, { metadata }: StatefulSet): boolean =>
+  parsedObject<Rollout>(metadata.annotations?.[UPGRADE_ANNOTATION] ?? '')?.to?.image === image;
+
+/** Returns a reason if `image` cannot start on the files of a running member. One that is down may need that image. */
+export function imageBarrier(
+  names: readonly string[],
+  snapshot: PolicySnapshot,
+  image: string,
+  set: StatefulSet,
+): Reason | null {
+  const { profile, spec, facts } = snapshot;
+  const storesData = roleOf(set, new World(NOTHING_OBSERVED, 0))?.storesData !== false;
+  if (spec.allowDataLoss || !storesData || isSetByUpgrade(image, set)) return null;
+  const rules = rulesOf(profile?.name ?? '');
+  for (const each of facts.members.filter(({ name }) => names.includes(name))) {
+    const [version, present = image] = [reportOf(each.name, snapshot)?.version, imageOf(each, snapshot)];
+    if (version == null || present === image) continue;
+    const to = { image, version: rules && tagIsVersion(image, present, version, rules) ? versionIn(image) : '' };
+    const error = whyImageCannotTakeOver(upgradeOf(profile?.name), { image: present, version }, to);
+    if (error !== undefined) return gate.ImageCannotTakeOver({ error });
   }
   return null;
 }

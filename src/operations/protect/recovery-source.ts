@@ -18,9 +18,8 @@ import type { RestoreState } from '../backup/restore/state.ts';
 import type { StoredBackup } from '../backup/stored.ts';
 import type { Context } from '../base/context.ts';
 import { OperationError } from '../base/context.ts';
-import { lastingUid } from '../base/set-identity.ts';
+import { lastingUid, RESTORE_ANNOTATION } from '../base/set-identity.ts';
 import { findJournal } from '../custody/journal.ts';
-import { RESTORE_ANNOTATION } from '../workload/claims.ts';
 
 export interface RecoverySource {
   readonly stored: StoredBackup;

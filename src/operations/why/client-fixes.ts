@@ -65,6 +65,21 @@ export function clientFixes(
       return [fix('renew the certificate, and make the server reload it', shell)];
     case 'TransactionIdsLow':
       return [fix(`end any old transactions, and run VACUUM in database ${database} on the leader`, shell)];
+    case 'CollationMismatch':
+      return [
+        fix(
+          'once all members run the same image, run REINDEX DATABASE and then ALTER DATABASE NAME REFRESH COLLATION VERSION in each database of the leader',
+          shell,
+          risk('REINDEX blocks writes to each table while it rebuilds its indexes'),
+        ),
+      ];
+    case 'CollationMismatchLogged':
+      return [
+        fix(
+          'see which collation it is; then rebuild its indexes, and run ALTER COLLATION NAME REFRESH VERSION',
+          log.commands,
+        ),
+      ];
     case 'ProcessKilled':
       return [log, fix('signal 9 usually means too little memory: raise the limit, or make the server use less', edit)];
     case 'SharedMemoryFull':

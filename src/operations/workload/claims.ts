@@ -5,12 +5,6 @@ import { FORMER_UIDS_ANNOTATION } from '../base/set-identity.ts';
 import type { Volume } from './volumes.ts';
 import { kindOf, templateNames, volumesOf } from './volumes.ts';
 
-/**
- * This annotation identifies the restore that created an object. When a restore cleans up, it deletes only objects with
- * this annotation.
- */
-export const RESTORE_ANNOTATION = 'perdure.dev/restore';
-
 export const uidsOf = ({ metadata: { annotations, uid } }: KubeObject): readonly string[] => [
   ...(annotations?.[FORMER_UIDS_ANNOTATION]?.split(',') ?? []),
   ...(uid === undefined ? [] : [uid]),

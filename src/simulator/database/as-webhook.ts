@@ -37,7 +37,8 @@ export const asWebhook = (judge: Judge, world: World): Judge => ({
   mutate: (attributes) => (world.policies?.runs() ? judge.mutate(attributes) : null),
   validate(attributes) {
     if (world.policies?.runs()) return judge.validate(attributes);
-    if (guardedWrite(attributes) === null || !failsClosed(attributes, world)) return null;
+    const write = guardedWrite(attributes);
+    if (write === null || write.kind === 'create' || !failsClosed(attributes, world)) return null;
     world.journal.add({ kind: 'data', what: WEBHOOK_UNREACHABLE, detail: attributes.name });
     return Promise.reject(internalError('failed calling webhook: the operator is down'));
   },

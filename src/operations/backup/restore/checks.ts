@@ -91,6 +91,7 @@ async function runVerifiers(
       const rows = rowsOf(await member.text(command, locationsOf(run)));
       const value = (kind: string): string | undefined => rows.find(([first]) => first === kind)?.[1];
       for (const [kind, object = '', count] of rows) if (kind === 'expect') expected[object] = Number(count);
+      for (const [kind, text = ''] of rows) if (kind === 'warning') run.context.warn(text);
       const unchecked = rows.flatMap(([kind, what = '']) => (kind === 'unchecked' ? what : []));
       if (unchecked.length > 0)
         return { result: 'unknown', incomplete: true, detail: `not checked: ${listed(unchecked)}` };

@@ -7,6 +7,7 @@ import { isStatus } from '../../../schema/status.ts';
 import { type Context, failedTo, OperationError } from '../../base/context.ts';
 import { DATA_POLICIES } from '../../base/data-policy.ts';
 import { isMissing, nullIfMissing } from '../../base/reads.ts';
+import { RESTORE_ANNOTATION } from '../../base/set-identity.ts';
 import { announce, marked } from '../../custody/created.ts';
 import { deleteObject } from '../../custody/effects.ts';
 import { underLock } from '../../custody/permits.ts';
@@ -146,7 +147,9 @@ export async function checkAccepted(context: Context, target: Target): Promise<v
   const { client } = context;
   const { namespace, set } = target;
   await changedObjects(context, target);
-  const workload = set;
+  // A DataPolicy admits a restored workload by this annotation.
+  const annotations = { ...set.metadata.annotations, [RESTORE_ANNOTATION]: 'dry-run' };
+  const workload = { ...set, metadata: { ...set.metadata, annotations } };
   await client.create({ ...resourceOf(set), namespace }, workload, { dryRun: true }).catch((error: Error) => {
     // The old workload still exists, so the dry run may conflict with its name or exceed a quota. The API server checks
     // names and quotas last, so either error means that the manifest passed validation, and can be ignored.

@@ -3,7 +3,7 @@ import { NETWORK_POLICIES, PODS } from '../../../client/resources.ts';
 import { ManualClock } from '../../../client/testing/manual-clock.ts';
 import { MemoryClient } from '../../../client/testing/memory-client.ts';
 import { contextOf } from '../../base/context.ts';
-import { RESTORE_ANNOTATION } from '../../workload/claims.ts';
+import { RESTORE_ANNOTATION } from '../../base/set-identity.ts';
 import { ISOLATION } from './isolation.ts';
 import { rollBack } from './roll-back.ts';
 

@@ -49,3 +49,13 @@ export function withPodSpec(set: StatefulSet, { spec }: Pod): StatefulSet {
   );
   return { ...set, spec: { ...set.spec, volumeClaimTemplates, template: { ...set.spec.template, spec } } };
 }
+
+/** The volume that holds a container path, and the path within that volume. */
+export function storedAt(
+  path: string,
+  container: Container,
+): { readonly volume: string; readonly path: string } | undefined {
+  const mount = mountHolding(path, container);
+  const below = mount?.subPath ?? mount?.subPathExpr ?? '';
+  return mount && { volume: mount.name, path: posix.join(below, posix.relative(mount.mountPath, path), '.') };
+}

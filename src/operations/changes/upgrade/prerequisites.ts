@@ -1,7 +1,9 @@
 // Checks the conditions that a database's vendor sets for an upgrade. One that cannot be checked does not count as met.
+
 import { shortened } from '../../base/text.ts';
 import { type Acceptance, accepts, flagFor } from '../../custody/risks.ts';
 import { upgradeOf } from '../../databases/day-two.ts';
+import { whyImageCannotTakeOver } from '../../databases/image-change.ts';
 import type { Evidence, Hop, Objection, UpgradeDriver } from '../../databases/upgrade-driver.ts';
 import { type Run, refuse, type Work } from '../change.ts';
 import type { View } from '../gate/view.ts';
@@ -19,12 +21,14 @@ export function overrule(objections: readonly Objection[], options: Acceptance):
 
 /** Returns the notes for the plan. @throws OperationError if a prerequisite is unmet or unknown, and not accepted */
 export async function checkPrerequisites(
-  { prerequisites = [], notes }: UpgradeDriver,
+  driver: UpgradeDriver,
   hop: Hop,
   evidence: Evidence,
   options: Acceptance,
 ): Promise<readonly string[]> {
-  const objections: Objection[] = [];
+  const { prerequisites = [], notes } = driver;
+  const ofImage = whyImageCannotTakeOver(driver, hop.from, hop.to);
+  const objections: Objection[] = ofImage === undefined ? [] : [{ why: ofImage, risk: 'unsupported-upgrade' }];
   for (const { question, risk, whyUnmet } of prerequisites.filter(({ applies }) => applies(hop))) {
     try {
       const why = await whyUnmet(hop, evidence);

@@ -119,7 +119,8 @@ function checkTemplate(run: Run, view: View, { image, series }: Target): void {
           next,
         ),
   ].filter((each) => each !== null);
-  if (why !== undefined) refuse(why.message);
+  // The prerequisites judge the image in the same way, and the user can overrule them.
+  if (why !== undefined && why.reason !== 'ImageCannotTakeOver') refuse(why.message);
   if (!isVouchedFor) return;
   const { memory } = run.journal.state;
   const others = (memory?.formats ?? []).filter((each) => each.image !== image);

@@ -3,8 +3,8 @@
 import { compareQuantity } from '../../../base/quantity.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import type { StatefulSet } from '../../base/observed.ts';
-import { FORMER_UIDS_ANNOTATION } from '../../base/set-identity.ts';
-import { isClaimOf, RESTORE_ANNOTATION, uidsOf } from '../../workload/claims.ts';
+import { FORMER_UIDS_ANNOTATION, RESTORE_ANNOTATION } from '../../base/set-identity.ts';
+import { isClaimOf, uidsOf } from '../../workload/claims.ts';
 import { detached, nameOf } from '../../workload/objects.ts';
 import { PROVISIONER_ANNOTATION } from '../../workload/pods/exclusive.ts';
 import type { Exchange } from '../decide.ts';

@@ -8,6 +8,7 @@ import { mariadb } from './profile.ts';
 export const MARIADB: Database = {
   ...MYSQL,
   name: 'MariaDB',
+  protocol: MYSQL.name,
   images: /^mariadb(-galera)?$/,
   server: /^(mariadbd|mysqld)$/,
   families: FAMILIES,

@@ -5,6 +5,7 @@ import { opensearch } from '../elasticsearch/profile.ts';
 export const OPENSEARCH: Database = {
   ...ELASTICSEARCH,
   name: 'OpenSearch',
+  protocol: ELASTICSEARCH.name,
   images: /^opensearch$/,
   server: /^opensearch$/,
   storage: {

@@ -1,5 +1,10 @@
 # shellcheck shell=sh disable=SC2154
 closed_databases "'unchecked', 'database ' || name || ', which does not allow connections'"
+# This fails before PostgreSQL 15, where a database records no collation version.
+sql -d postgres -c "select 'warning', 'database ' || regexp_replace(quote_ident(datname), '[[:cntrl:]]', '?', 'g')
+  || ' has a collation version mismatch. Rebuild its indexes, or restore it with the image that built them' from pg_database
+  where datallowconn and not datistemplate and datcollversion is not null
+    and datcollversion is distinct from pg_database_collation_actual_version(oid)" 2>/dev/null || :
 available=$(sql -d postgres -c "select count(*) from pg_available_extensions where name = 'amcheck'")
 [ "$available" = 1 ] || skip 'the image has no amcheck extension'
 indexes=0 tables=0

@@ -35,6 +35,15 @@ do $block$ begin
   end if;
 exception when others then null;
 end $block$;
+-- A database records the version of its default collation since PostgreSQL 15. Reading the present one fails if the
+-- image lacks the locale.
+do $block$ begin
+  if current_setting('server_version_num')::int >= 150000 then
+    perform set_config('perdure.collation_mismatch', min(datname::text), true) from pg_database
+      where datallowconn and datcollversion is not null and datcollversion is distinct from pg_database_collation_actual_version(oid);
+  end if;
+exception when others then null;
+end $block$;
 with recursive server as (select pg_is_in_recovery() as standby),
 clients as (select pid, datid, usesysid, query_start, wait_event_type, wait_event from pg_stat_activity where pid <> pg_backend_pid()
   and coalesce(backend_type = 'client backend', datid is not null and usesysid is not null)),
@@ -92,6 +101,7 @@ select json_build_object(
   'waiting', (select json_build_object('sessions', count(*), 'seconds', extract(epoch from max(waited))::int,
     'blocker', (select json_build_object('pid', pid, 'role', usename, 'state', state) from chain left join pg_stat_activity using (pid)
       where depth > 0 and pid is not null order by depth desc limit 1)) from waiting having count(*) > 0),
+  'collationMismatch', nullif(current_setting('perdure.collation_mismatch', true), ''),
   'ssl', current_setting('ssl')::bool,
   'certificate', current_setting('perdure.certificate', true),
   'databases', (select json_agg(d) from (select datname as name, age(datfrozenxid) as age, coalesce(

@@ -13,6 +13,7 @@ export interface ServiceRow {
   /** Whether the user may see what other users' sessions wait for. */
   readonly seesSessions?: boolean;
   readonly waiting?: Waiting | null;
+  readonly collationMismatch?: string | null;
   readonly ssl?: boolean;
   readonly certificate?: string | null;
   readonly databases: readonly { readonly name: string; readonly age: number }[];
@@ -31,6 +32,7 @@ export const serviceOf = (row: ServiceRow): Service => ({
   connections: row.connections,
   lockWait: row.waiting ? lockWaitOf(row.waiting) : row.seesSessions ? null : undefined,
   certificate: row.ssl === false ? null : validityOf(row.certificate),
+  collationMismatch: row.collationMismatch,
   oldest: row.databases?.toSorted((a, b) => b.age - a.age)[0],
 });
 
@@ -47,6 +49,7 @@ export const SYMPTOMS: Symptoms = {
     CorruptionLogged:
       /^(invalid page in block \d|page verification failed|missing chunk number \d|could not access status of transaction \d|index "[^"]*" contains (unexpected zero|corrupted) page)/,
     OpenFilesExhausted: /^(out of file descriptors|(could not [a-z ]+("[^"]*")?|\w+ failed): Too many open files)/,
+    CollationMismatchLogged: /^collation "[^"]*" has (version mismatch|no actual version)/,
     SequenceExhausted: /^nextval: reached (maximum|minimum) value of sequence/,
     ConnectionsRejected: /^(sorry, too many clients already|remaining connection slots are reserved)/,
     CertificateRejected: /^could not accept SSL connection: \S+ alert certificate expired/,

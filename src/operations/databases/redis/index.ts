@@ -16,7 +16,12 @@ export const REDIS: Database = {
   hasLeader: true,
   votes: false,
   role: (container) => (SENTINEL.test(commandLine(container)) ? { votes: true, storesData: false } : {}),
-  storage: { data: { option: option('--dir'), file: fileKey('dir') }, usualPaths: [], oftenEphemeral: true },
+  storage: {
+    data: { option: option('--dir'), file: fileKey('dir') },
+    fileOptions: /--(appendonly[ "']+yes|(dbfilename|appendfilename|appenddirname)[ "']+[^\s"']+)/g,
+    usualPaths: [],
+    oftenEphemeral: true,
+  },
   families: FAMILIES,
   peerPorts: [6379],
   replicationSettings: /replica|slave|master|sentinel|cluster|\.conf/i,

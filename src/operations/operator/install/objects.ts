@@ -1,11 +1,12 @@
 // Builds the operator's objects by applying the chart values to the example manifests. tests/packaging/chart.test.ts
 // checks that the result matches what the Helm chart renders.
+
 import MANIFESTS from '../../../../examples/operator/operator.yaml?raw' with { type: 'text' };
 import type { KubeObject } from '../../../schema/object.ts';
 import { parseDocuments } from '../../backup/documents.ts';
 import { containerCommand } from '../../schedules/loaded-package.ts';
 import { WEBHOOK, type Webhook } from '../configuration.ts';
-import { FAIL_CLOSED_ANNOTATION } from '../fail-closed.ts';
+import { FAIL_CLOSED_ANNOTATION, WORKLOADS_WEBHOOK } from '../fail-closed.ts';
 import { byName } from '../scope.ts';
 import { growthPermissions, RESIZE_WEBHOOK } from './growth.ts';
 import { bindingsIn, role, serviceAccount } from './rbac.ts';
@@ -123,7 +124,10 @@ function adapted(object: KubeObject, setup: OperatorSetup): readonly KubeObject[
     case 'ValidatingWebhookConfiguration': {
       const { failurePolicy, failClosedWithPolicy } = values.webhook;
       const annotations = { [FAIL_CLOSED_ANNOTATION]: String(failClosedWithPolicy) };
-      const all = webhooks.map((each: Webhook) => ({ ...scoped(each, setup), failurePolicy }));
+      const all = webhooks.map((each: Webhook) => ({
+        ...scoped(each, setup),
+        ...(each.name !== WORKLOADS_WEBHOOK && { failurePolicy }),
+      }));
       return [{ ...object, metadata: { ...metadata, annotations }, webhooks: all }];
     }
     case 'MutatingWebhookConfiguration': {

@@ -10,6 +10,7 @@ import type { PersistentVolumeClaim } from '../../base/observed.ts';
 import { reason } from '../../base/reason.ts';
 import type { World } from '../../base/world.ts';
 import { RETENTION_RULE, sizeAndAge } from '../messages.ts';
+import { leftBehindOn } from './data-left-behind.ts';
 
 /** The claim belongs to a member that its StatefulSet no longer has. */
 export const claimOrphaned = cause({
@@ -56,7 +57,7 @@ function withoutSet(claim: PersistentVolumeClaim, world: World): Found | null {
   const { namespace = '', name = '' } = claim.metadata;
   if (!/.-\d+$/.test(name) || claim.status.phase !== 'Bound') return null;
   if (!world.sees('statefulSets') || !world.sees('pods') || usersOf(claim, world).length > 0) return null;
-  if (operationsOnClaim(claim, world).length > 0) return null;
+  if (operationsOnClaim(claim, world).length > 0 || leftBehindOn(claim, world) !== null) return null;
   return {
     severity: 'note',
     says: reason(

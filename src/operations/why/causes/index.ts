@@ -32,6 +32,7 @@ import { crashLoop } from './crash-loop.ts';
 import { creationRefused } from './creation-refused.ts';
 import { cronJobLatestJob, cronJobSkipsRuns, cronJobSuspended } from './cron-job-state.ts';
 import { daemonSetPlacement } from './daemon-set-placement.ts';
+import { dataLeftBehind } from './data-left-behind.ts';
 import { deploymentRollout } from './deployment-rollout.ts';
 import { drainBlocked } from './drain-blocked.ts';
 import { drainHeld } from './drain-held.ts';
@@ -39,6 +40,7 @@ import { drainLeftovers } from './drain-leftovers.ts';
 import { drainStrands } from './drain-strands.ts';
 import { evictedRepeatedly } from './evicted-repeatedly.ts';
 import { floatingImage } from './floating-image.ts';
+import { frozenImage } from './frozen-image.ts';
 import { governingService } from './governing-service.ts';
 import { heldByPolicy } from './held-by-policy.ts';
 import { hostPathDisabled } from './host-path-disabled.ts';
@@ -160,7 +162,9 @@ export const CAUSES: readonly Cause[] = [
   runningJob,
   reusedClaim,
   orphanedClaimsOfSet,
+  ...dataLeftBehind,
   floatingImage,
+  frozenImage,
   noReadiness,
   noBudget,
   creationRefused,

@@ -20,6 +20,11 @@ import { at, type Case } from './cases.ts';
 
 const DAY = 86_400;
 const web = at('sts/web');
+const labels = { 'app.kubernetes.io/instance': 'r', 'app.kubernetes.io/name': 'postgresql' };
+const swapped = changed(healthy(), {
+  statefulSets: [set({ metadata: { labels } })],
+  claims: [claim(0, { metadata: { name: 'data-r-postgresql-0', labels, creationTimestamp: ago(400 * DAY) } })],
+});
 const probed = {
   spec: {
     containers: [
@@ -513,6 +518,40 @@ export const SET_CASES: readonly Case[] = [
     reason: 'FloatingImage',
     says: 'registry.example.com:5000/db:latest and fluentd are floating tags: a restarted member may run a different version on its existing data',
     ways: [['set image sts/web db=registry.example.com:5000/db:VERSION', 'keeps data']],
+  },
+  {
+    name: 'an image from an archive',
+    subject: web,
+    world: changed(healthy(), {
+      statefulSets: [
+        set({
+          spec: { template: { spec: { containers: [container({ image: 'bitnamilegacy/postgresql:17.6.0' })] } } },
+        }),
+      ],
+    }),
+    path: ['frozen-image'],
+    state: 'fine',
+    reason: 'FrozenImage',
+    says: 'bitnamilegacy/postgresql:17.6.0 gets no more security fixes, and may be withdrawn',
+  },
+  {
+    name: 'a later database beside the claim of a swapped subchart',
+    subject: web,
+    world: swapped,
+    path: ['data-left-behind'],
+    state: 'fine',
+    reason: 'DataLeftBehind',
+    says: 'claim data-r-postgresql-0 has the data of an earlier database of its release, and no workload uses it. Unless that data was copied, web runs without it',
+  },
+  {
+    name: 'the claim of a swapped subchart',
+    subject: at('pvc/data-r-postgresql-0'),
+    world: swapped,
+    path: ['data-left-behind'],
+    state: 'fine',
+    reason: 'DataLeftBehind',
+    says: 'claim data-r-postgresql-0 has the data of an earlier database of its release, and no workload uses it. It may be the only copy',
+    never: 'delete pvc',
   },
   {
     name: 'no readiness probe',

@@ -1,22 +1,40 @@
 import type { Versions } from '../../database.ts';
 import { imageName } from '../../image-name.ts';
-import type { Prerequisite } from '../../upgrade-driver.ts';
+import type { Release } from '../../upgrade-driver.ts';
 import { compare } from '../../upgrade-paths.ts';
 
-/** Valkey was forked from Redis 7.2: https://valkey.io/topics/migration/ */
-const readableByValkey: Prerequisite = {
-  question: 'Valkey can read the data',
-  risk: 'unsupported-upgrade',
-  applies: ({ from, to }) =>
-    imageName(from.image).name.includes('redis') && imageName(to.image).name.includes('valkey'),
-  whyUnmet: async ({ from }) =>
-    compare(from.version, '7.4') < 0
-      ? undefined
-      : `Valkey reads the files of Redis only up to 7.2, and this is Redis ${from.version}. Copy the keys to a new server with a client instead`,
+/** The RDB version that each release series began to write, newest first. A server rejects any later than its own. */
+const RDB_VERSIONS: Readonly<Record<string, readonly (readonly [string, number])[]>> = {
+  Redis: [
+    ['7.4', 12],
+    ['7.2', 11],
+    ['7.0', 10],
+    ['0', 9],
+  ],
+  Valkey: [
+    ['9', 80],
+    ['0', 11],
+  ],
 };
+
+const productOf = ({ image }: Release): string | undefined =>
+  Object.keys(RDB_VERSIONS).find((product) => imageName(image).name.includes(product.toLowerCase()));
+
+const rdbVersionOf = (release: Release): number | undefined =>
+  RDB_VERSIONS[productOf(release) ?? '']?.find(([since]) => compare(release.version, since) >= 0)?.[1];
+
+function whyUnreadable(from: Release, to: Release): string | undefined {
+  const [has, reads] = [rdbVersionOf(from), rdbVersionOf(to)];
+  if (has === undefined || reads === undefined || from.version === '') return undefined;
+  const advice = 'Copy the keys to a new server with a client instead';
+  // Valkey was forked from Redis 7.2: https://valkey.io/topics/migration/
+  if (productOf(from) === 'Redis' && productOf(to) === 'Valkey' && compare(from.version, '7.4') >= 0)
+    return `Valkey reads the files of Redis only up to 7.2, and this is Redis ${from.version}. ${advice}`;
+  return has > reads ? `${to.image} cannot read the files of ${productOf(from)} ${from.version}. ${advice}` : undefined;
+}
 
 export const redisVersions: Versions = {
   majors: [6, 9],
-  releases: { parts: 2 },
-  upgrade: { prerequisites: [readableByValkey] },
+  releases: { parts: 2, versionedImages: /^(redis|valkey)$/ },
+  upgrade: { whyUnreadable },
 };

@@ -1,0 +1,125 @@
+// Reviews the creation of a StatefulSet or Deployment against the DataPolicies of its namespace.
+
+import type { StatefulSet } from '../../../api/generated/types/apps.ts';
+import type { Clock } from '../../../base/clock.ts';
+import type { Client } from '../../../client/client.ts';
+import { PERSISTENT_VOLUME_CLAIMS, SERVICES, STATEFUL_SETS } from '../../../client/resources.ts';
+import type { KubeObject, ResourceId } from '../../../schema/object.ts';
+import { isStatus } from '../../../schema/status.ts';
+import type { DataLocation, DataPolicy, PolicyStatus } from '../../base/data-policy.ts';
+import { DATA_POLICIES, OVERRIDE_ANNOTATION, protectedLocations, setsOf } from '../../base/data-policy.ts';
+import { selects } from '../../base/facts/selects.ts';
+import { nullIfMissing } from '../../base/reads.ts';
+import type { Reason } from '../../base/reason.ts';
+import { overrideCommand } from '../decision.ts';
+import { about, progress } from '../reasons.ts';
+import { Refusal } from '../refusal.ts';
+import { withEvents } from '../status.ts';
+import { storeStatus } from '../store.ts';
+import type { Predecessor } from './decide.ts';
+import { isNamesake, mayReplace, whyReplaces } from './decide.ts';
+import { stillHolds, withBeside } from './locations.ts';
+
+const MAX_TRIES = 5;
+
+interface Creation {
+  readonly object: KubeObject;
+  readonly user: string;
+  readonly dryRun: boolean;
+}
+
+interface Objection {
+  readonly policy: DataPolicy;
+  readonly location: DataLocation;
+  readonly why: Reason;
+}
+
+async function predecessorAt(
+  client: Client,
+  workload: KubeObject,
+  policy: DataPolicy,
+  location: DataLocation,
+): Promise<Predecessor> {
+  const { metadata, spec } = workload as unknown as StatefulSet;
+  const read = (resource: ResourceId, name: string): Promise<KubeObject | null> =>
+    client.get<KubeObject>({ ...resource, namespace: metadata.namespace ?? '' }, name).catch(nullIfMissing);
+  const takenServices: string[] = [];
+  for (const name of new Set([location.statefulSet, location.serviceName].filter(Boolean))) {
+    const matchLabels = (await read(SERVICES, name))?.spec.selector;
+    if (matchLabels && selects({ matchLabels }, spec.template.metadata?.labels)) takenServices.push(name);
+  }
+  const set = await read(STATEFUL_SETS, location.statefulSet);
+  const template = spec.volumeClaimTemplates?.[0]?.metadata.name;
+  const own =
+    template && (await read(PERSISTENT_VOLUME_CLAIMS, `${template}-${metadata.name}-${spec.ordinals?.start ?? 0}`));
+  return {
+    location,
+    profile: policy.status?.profile,
+    isPresent: set !== null && set.metadata.deletionTimestamp === undefined,
+    takenServices,
+    findsOwnClaim: Boolean(own),
+  };
+}
+
+async function objectionsTo(client: Client, workload: KubeObject): Promise<readonly Objection[]> {
+  const { namespace = '', name = '' } = workload.metadata;
+  const { items = [] } = (await client.list<DataPolicy>({ ...DATA_POLICIES, namespace }).catch(nullIfMissing)) ?? {};
+  const isKnown = items
+    .flatMap(protectedLocations)
+    .some((each) => isNamesake(workload, each) || each.beside.includes(name));
+  const objections: Objection[] = [];
+  for (const policy of items)
+    for (const location of protectedLocations(policy)) {
+      const isBeside = location.statefulSet !== name && (isKnown || setsOf(policy).includes(name));
+      if (isBeside || !mayReplace(workload, location) || !(await stillHolds(client, namespace, location))) continue;
+      const why = whyReplaces(workload, await predecessorAt(client, workload, policy, location));
+      if (why !== null) objections.push({ policy, location, why });
+    }
+  return objections;
+}
+
+/** A workload of the same name begins a new history. One of another name may exist beside the database from now on. */
+function withAllowed(
+  { object, user }: Creation,
+  { policy: { status = {} }, location }: Objection,
+  now: number,
+): PolicyStatus {
+  const { name = '' } = object.metadata;
+  const replacement = name === location.statefulSet ? [] : withBeside(location, [name]);
+  const event = about(name, progress.ReplacementAllowed({ name, claim: location.claim, user }));
+  return {
+    ...status,
+    locations: (status.locations ?? []).flatMap((each) => (each === location ? replacement : each)),
+    timeline: withEvents(status, [event], now),
+  };
+}
+
+/** @throws Refusal if the workload would take the place of a protected database without its data */
+export async function admitWorkload(client: Client, clock: Clock, creation: Creation): Promise<void> {
+  const { object, dryRun } = creation;
+  const { namespace = '', name = '', generateName } = object.metadata;
+  // `recreate` and `resize` validate a manifest in this way.
+  if (dryRun && generateName) return;
+  for (let attempt = 1; ; attempt++) {
+    const objections = await objectionsTo(client, object);
+    const overridden = objections.find(({ policy }) => policy.metadata.annotations?.[OVERRIDE_ANNOTATION] === name);
+    const objection = overridden ?? objections[0];
+    if (objection === undefined) return;
+    const { name: policy = '' } = objection.policy.metadata;
+    if (overridden === undefined)
+      throw new Refusal(
+        { kind: 'create', object },
+        objection.why,
+        overrideCommand({ facts: { namespace, name: policy } }, name),
+      );
+    if (dryRun) return;
+    try {
+      await storeStatus(client, overridden.policy, withAllowed(creation, overridden, clock.now()), false);
+    } catch (error) {
+      if (isStatus(error, 'Conflict') && attempt < MAX_TRIES) continue;
+      throw error;
+    }
+    const metadata = { annotations: { [OVERRIDE_ANNOTATION]: null } };
+    return void (await client.patch({ ...DATA_POLICIES, namespace }, policy, 'merge', { metadata }));
+  }
+}

@@ -1,0 +1,140 @@
+// Decides whether a new workload would take the place of a protected database without its data. Helm creates a renamed
+// subchart before it deletes the former one, so the database may still be running.
+
+import type { StatefulSet } from '../../../api/generated/types/apps.ts';
+import type { Container } from '../../../api/generated/types/core.ts';
+import type { KubeObject } from '../../../schema/object.ts';
+import type { DataLocation } from '../../base/data-policy.ts';
+import { storedAt } from '../../base/facts/lasting.ts';
+import { commandLine } from '../../base/facts/settings.ts';
+import type { Reason } from '../../base/reason.ts';
+import { ORIGINAL_UID_ANNOTATION } from '../../base/set-identity.ts';
+import { upgradeOf } from '../../databases/day-two.ts';
+import { nextDirectories } from '../../databases/directories.ts';
+import { whyImageCannotTakeOver } from '../../databases/image-change.ts';
+import { imageName } from '../../databases/image-name.ts';
+import { containerFor } from '../../members/select.ts';
+import { gate } from '../reasons.ts';
+import type { Traits } from './traits.ts';
+import { engineOf, isClaim, isRestoredSince, storesData, traitsOf } from './traits.ts';
+
+/** What was read about a recorded location when the new workload was submitted. */
+export interface Predecessor {
+  readonly location: DataLocation;
+  readonly profile: string | undefined;
+  /** Its StatefulSet exists, and is not being deleted. */
+  readonly isPresent: boolean;
+  /** Its Services that select the new workload's pods. */
+  readonly takenServices: readonly string[];
+  /** The new workload's first member has a claim already. */
+  readonly findsOwnClaim: boolean;
+}
+
+const REPLICA = /(^|-)(read(er|only)?|ro|replica|secondary|slave|standby|follower)s?(-?\d+)?$/;
+
+const mountsClaim = (set: StatefulSet, { volumeMounts = [] }: Container, claim: string): boolean =>
+  volumeMounts.some(({ name }) => isClaim(name, claim, set));
+
+/** The container that would open the data. */
+export function serverIn(set: StatefulSet, { claim, image }: DataLocation): Container | undefined {
+  const all = set.spec.template.spec.containers;
+  const alike = all.filter((each) => imageName(each.image).name === imageName(image).name);
+  return containerFor(set, undefined, alike.some((each) => mountsClaim(set, each, claim)) ? alike : all);
+}
+
+/** Why a workload would not start with this data. ConfigMaps are not read. */
+export function whyWithoutData(
+  set: StatefulSet,
+  container: Container,
+  location: DataLocation,
+  profile: string | undefined,
+): string | undefined {
+  const { claim, directory, path } = location;
+  const { configured, fileOptions, image } = traitsOf(set, container);
+  if (!mountsClaim(set, container, claim)) return 'it does not mount that claim';
+  const findsIt = nextDirectories([directory], location.configured, configured)
+    .flatMap((each) => storedAt(each, container) ?? [])
+    .some((stored) => stored.path === path && isClaim(stored.volume, claim, set));
+  if (!findsIt) return 'it mounts that claim, but has another data directory';
+  if (fileOptions.join() !== location.fileOptions.join())
+    return `it would load other files, because the data was written with ${location.fileOptions.join(' ') || 'the default options'}`;
+  return whyImageCannotTakeOver(upgradeOf(profile), location, { image, version: '' });
+}
+
+/** Whether a pod template connects to the database, as a replica or a pooler does. */
+function connectsTo({ statefulSet, serviceName }: DataLocation, set: StatefulSet): boolean {
+  const { containers, initContainers = [] } = set.spec.template.spec;
+  const hosts = [...containers, ...initContainers].flatMap((container) => [
+    ...(container.env ?? []).flatMap(({ name, value = '' }) => (/HOST$/.test(name) ? value : [])),
+    ...[...commandLine(container).matchAll(/(?:\s-h|host|replicaof|slaveof)[= "']+([\w-]+)/g)].map(
+      (match) => match[1]!,
+    ),
+  ]);
+  const names = [statefulSet, serviceName].filter((name) => name && name !== set.spec.serviceName);
+  return hosts
+    .map((host) => host.split('.')[0]!)
+    .some((host) => names.includes(host) || host.match(/^(.*)-\d+$/)?.[1] === statefulSet);
+}
+
+/** Whether a workload adds members to the database: read replicas, or a node pool, rack or shard of a cluster. */
+function joins(location: DataLocation, set: StatefulSet, traits: Traits): boolean {
+  const { statefulSet: name, component, serviceName, image } = traits;
+  if (REPLICA.test(name) || REPLICA.test(component) || connectsTo(location, set)) return true;
+  const { hasLeader = true, votes = false } = engineOf(set) ?? {};
+  const isClustered = votes || !hasLeader;
+  if (!isClustered || imageName(image).repository !== imageName(location.image).repository) return false;
+  const stemOf = (each: string): string => each.replace(/\d+/g, '');
+  return (
+    component !== location.component ||
+    serviceName === location.serviceName ||
+    stemOf(name) === stemOf(location.statefulSet)
+  );
+}
+
+/** Whether a restore or `perdure recreate` creates the workload. They have their own checks. */
+const isFromOperation = (set: StatefulSet, location: DataLocation): boolean =>
+  set.metadata.annotations?.[ORIGINAL_UID_ANNOTATION]?.endsWith('/') === true || isRestoredSince(set, location);
+
+export const isNamesake = (set: KubeObject, { statefulSet }: DataLocation): boolean =>
+  set.kind === 'StatefulSet' && set.metadata.name === statefulSet;
+
+/** Whether `whyReplaces` may object, judging by the manifest alone. Other workloads are admitted without further reads. */
+export function mayReplace(workload: KubeObject, location: DataLocation): boolean {
+  const set = workload as unknown as StatefulSet;
+  const container = serverIn(set, location);
+  if (container === undefined || isFromOperation(set, location)) return false;
+  if (isNamesake(workload, location)) return true;
+  const { protocol, image } = traitsOf(set, container);
+  const isAlike = protocol === location.protocol || imageName(image).name === imageName(location.image).name;
+  return isAlike && storesData(set, container);
+}
+
+/** Why clients would reach a server of another name, or a Deployment, instead of the database. */
+function whyInItsPlace(set: StatefulSet, container: Container, found: Predecessor): string | undefined {
+  const { location, isPresent, takenServices, findsOwnClaim } = found;
+  const traits = traitsOf(set, container);
+  const { statefulSet: name, release, database } = traits;
+  if (name === location.statefulSet) return 'it has the same name';
+  if (mountsClaim(set, container, location.claim)) return `it runs ${location.protocol} too`;
+  if (joins(location, set, traits)) return undefined;
+  if (takenServices.length > 0) return `Service ${takenServices[0]} selects its pods`;
+  const hasOtherDatabase = database !== '' && location.database !== '' && database !== location.database;
+  if (hasOtherDatabase) return undefined;
+  if (release !== '' && release === location.release) return `it runs ${location.protocol} in the same release`;
+  const isOfOtherRelease = release !== '' && location.release !== '';
+  return isPresent || isOfOtherRelease || findsOwnClaim
+    ? undefined
+    : `it runs ${location.protocol} now that the StatefulSet is gone`;
+}
+
+export function whyReplaces(workload: KubeObject, found: Predecessor): Reason | null {
+  const set = workload as unknown as StatefulSet;
+  const { location, profile, isPresent } = found;
+  // The API server rejects a name that is taken.
+  if (!mayReplace(workload, location) || (isPresent && isNamesake(workload, location))) return null;
+  const container = serverIn(set, location)!;
+  const [place, lack] = [whyInItsPlace(set, container, found), whyWithoutData(set, container, location, profile)];
+  if (place === undefined || lack === undefined) return null;
+  const { statefulSet: name, claim, directory } = location;
+  return gate.ReplacesDatabase({ name, claim, directory, error: `${place}, and ${lack}` });
+}

@@ -1,0 +1,37 @@
+import { cause } from '../../base/cause.ts';
+import { perdure } from '../../base/commands.ts';
+import { fix } from '../../base/finding.ts';
+import { reason } from '../../base/reason.ts';
+import { listed, plural } from '../../base/text.ts';
+
+/** Bitnami stopped updating its free images in August 2025, and moved their tags to this repository. */
+const FROZEN = /(^|\/)bitnamilegacy\//;
+
+/** The image's publisher no longer updates it. */
+export const frozenImage = cause({
+  id: 'frozen-image',
+  kind: 'StatefulSet',
+  applies(set) {
+    const { containers, initContainers = [] } = set.spec.template.spec;
+    const images = [...new Set([...containers, ...initContainers].map(({ image = '' }) => image))].filter((image) =>
+      FROZEN.test(image),
+    );
+    if (images.length === 0) return null;
+    const { name = '', namespace = '' } = set.metadata;
+    return {
+      severity: 'risk',
+      says: reason(
+        'FrozenImage',
+        { images },
+        (p) => `${listed(p.images)} ${plural(p.images, 'gets', 'get')} no more security fixes, and may be withdrawn`,
+      ),
+      rule: {
+        text: "The repository bitnamilegacy is an archive. Another publisher's image has another layout, so a change of image or chart alone starts an empty database, or none.",
+        source: 'docs/change-chart.md',
+      },
+      ways: [
+        fix('take a backup before you move to another chart', perdure(namespace, 'backup', `sts/${name}`, 'STORE')),
+      ],
+    };
+  },
+});
