@@ -29,7 +29,17 @@ describe.skipIf(!kubectl || !HELM || !hasPostgres)('a protected release', { conc
     const where = ['--kubeconfig', cluster.kubeconfig, '-n', namespace];
     const helm = (...words: string[]) => stdoutOf(start([HELM, ...words, ...where]));
     const upgrade = (...words: string[]) =>
-      helm('upgrade', '--install', '--create-namespace', '--reuse-values', '--wait', 'r', CHART, ...words);
+      helm(
+        'upgrade',
+        '--install',
+        '--create-namespace',
+        '--reuse-values',
+        '--history-max=0',
+        '--wait',
+        'r',
+        CHART,
+        ...words,
+      );
     const perdure = async (...words: string[]) =>
       JSON.parse((await startCli([...words, ...where, '-o', 'json']).done).stdout);
     const sql = async (query: string, pod = 'r-db-0') =>
@@ -70,7 +80,7 @@ describe.skipIf(!kubectl || !HELM || !hasPostgres)('a protected release', { conc
       "add a toolbox with the database's image": () => set('deployments.tools.image=postgres:15'),
       "run a hook with the database's image": () => set('hook=true'),
       "change the database's pod template": () => set('hook=false,servers.db.round=1'),
-      'roll back': () => helm('rollback', 'r', '--wait'),
+      'roll back': () => helm('rollback', 'r', '--history-max=0', '--wait'),
       'stop and start the database': () =>
         set('hook=false,servers.db.replicas=0').then(() => set('servers.db.replicas=1')),
       'enlarge the claim template': () => deleteSet('orphan').then(() => set('servers.db.size=2Gi')),

@@ -92,11 +92,18 @@ const isNamesake = ({ kind, name }) => kind === 'StatefulSet' && name === 'db';
 const opensOldFiles = (chart) =>
   (chart.claim === 'old' || (chart.claim === 'template' && isNamesake(chart))) && !chart.subPath && !chart.directory;
 
-it.for(['runs', 'is deleted'])('admits a server of the release only on the old files, when the database %s', (state) =>
-  withDatabase(async ({ verdict, remove }) => {
+it.for([
+  'runs',
+  'is scaled to 0',
+  'is deleted',
+])('admits a server of the release only on the old files, when the database %s', (state) =>
+  withDatabase(async ({ scene, own, verdict, remove }) => {
+    const onOldFiles = state === 'runs' ? 'SharesDataDirectory' : 'admitted';
+    if (state === 'is scaled to 0')
+      await scene.apply({ ...own, spec: { ...own.spec, replicas: 0 } }).then(() => scene.pass(20_000));
     if (state === 'is deleted') await remove();
     for (const chart of CHARTS.filter((each) => state === 'is deleted' || !isNamesake(each)))
-      expect(await verdict(workload(chart)), JSON.stringify(chart)).toBe(opensOldFiles(chart) ? 'admitted' : REFUSED);
+      expect(await verdict(workload(chart)), JSON.stringify(chart)).toBe(opensOldFiles(chart) ? onOldFiles : REFUSED);
   }));
 
 it('tells a replacement from what belongs beside the database', () =>

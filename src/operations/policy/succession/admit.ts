@@ -56,6 +56,7 @@ async function predecessorAt(
     location,
     profile: policy.status?.profile,
     isPresent: set !== null && set.metadata.deletionTimestamp === undefined,
+    hasPods: set?.spec.replicas > 0 || set?.status?.replicas > 0,
     takenServices,
     findsOwnClaim: Boolean(own),
   };

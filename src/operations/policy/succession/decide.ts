@@ -24,6 +24,7 @@ export interface Predecessor {
   readonly profile: string | undefined;
   /** Its StatefulSet exists, and is not being deleted. */
   readonly isPresent: boolean;
+  readonly hasPods: boolean;
   /** Its Services that select the new workload's pods. */
   readonly takenServices: readonly string[];
   /** The new workload's first member has a claim already. */
@@ -129,12 +130,14 @@ function whyInItsPlace(set: StatefulSet, container: Container, found: Predecesso
 
 export function whyReplaces(workload: KubeObject, found: Predecessor): Reason | null {
   const set = workload as unknown as StatefulSet;
-  const { location, profile, isPresent } = found;
+  const { location, profile, isPresent, hasPods } = found;
   // The API server rejects a name that is taken.
   if (!mayReplace(workload, location) || (isPresent && isNamesake(workload, location))) return null;
   const container = serverIn(set, location)!;
   const [place, lack] = [whyInItsPlace(set, container, found), whyWithoutData(set, container, location, profile)];
-  if (place === undefined || lack === undefined) return null;
   const { statefulSet: name, claim, directory } = location;
+  // A ReadWriteOnce claim admits two pods on one node, and an entrypoint may remove the other server's lock file.
+  if (lack === undefined) return isPresent && hasPods ? gate.SharesDataDirectory({ name, claim }) : null;
+  if (place === undefined) return null;
   return gate.ReplacesDatabase({ name, claim, directory, error: `${place}, and ${lack}` });
 }

@@ -20,6 +20,9 @@ import { roleOf } from '../../databases/roles.ts';
 
 export const RELEASE_LABELS: readonly string[] = ['app.kubernetes.io/instance', 'release'];
 
+/** The defaults of images and charts, which say nothing about the application. */
+const DEFAULT_DATABASES: readonly string[] = ['postgres', 'my_database'];
+
 type Labelled = Pick<KubeObject, 'metadata'>;
 
 export const releaseOf = ({ metadata: { labels = {}, annotations = {} } }: Labelled): string =>
@@ -60,7 +63,7 @@ export function traitsOf(set: StatefulSet, container: Container): Traits {
     release: releaseOf({ metadata: { ...set.metadata, labels } }),
     component: labels['app.kubernetes.io/component'] ?? '',
     serviceName: set.spec.serviceName ?? '',
-    database: database === managedBy(engine?.profile?.name)?.defaultDatabase ? '' : database,
+    database: DEFAULT_DATABASES.includes(database) ? '' : database,
     restoredBy: restoreTokenOf(set),
   };
 }

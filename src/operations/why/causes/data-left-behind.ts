@@ -34,9 +34,16 @@ interface Leftover {
   readonly location?: DataLocation;
 }
 
+const workloadsIn = (namespace: string | undefined, { observed }: World): readonly StatefulSet[] =>
+  [...observed.statefulSets, ...observed.deployments].filter(
+    ({ metadata }) => metadata.namespace === namespace,
+  ) as StatefulSet[];
+
 function isUnused(claim: PersistentVolumeClaim, world: World): boolean {
   const { namespace = '', name = '' } = claim.metadata;
-  return memberOfClaim(namespace, name, world) === undefined && usersOf(claim, world).length === 0;
+  if (memberOfClaim(namespace, name, world) !== undefined || usersOf(claim, world).length > 0) return false;
+  const volumes = workloadsIn(namespace, world).flatMap(({ spec }) => spec.template.spec.volumes ?? []);
+  return !volumes.some(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName === name);
 }
 
 /** Whether the StatefulSet of a recorded location has come back, and has started another database on the same claim. */
@@ -97,7 +104,8 @@ function succeeds(set: StatefulSet, { claim, protocol, release, location }: Left
   if (container === undefined || !storesData(set, container)) return false;
   const traits = traitsOf(set, container);
   const isLater = parseTime(set.metadata.creationTimestamp) > parseTime(claim.metadata.creationTimestamp);
-  return isLater && traits.protocol === protocol && (location !== undefined || traits.release === release);
+  const lacksRelease = location !== undefined && [release, traits.release].includes('');
+  return isLater && traits.protocol === protocol && (traits.release === release || lacksRelease);
 }
 
 function findingOn({ claim, location }: Leftover, successor?: string): Found {
@@ -134,9 +142,7 @@ function findingOn({ claim, location }: Leftover, successor?: string): Found {
 export function leftBehindOn(claim: PersistentVolumeClaim, world: World): Found | null {
   const leftover = leftoversNear(claim, world).find((each) => each.claim === claim);
   if (leftover === undefined) return null;
-  const isSucceeded = [...world.observed.statefulSets, ...world.observed.deployments].some(
-    (each) => each.metadata.namespace === claim.metadata.namespace && succeeds(each as StatefulSet, leftover),
-  );
+  const isSucceeded = workloadsIn(claim.metadata.namespace, world).some((each) => succeeds(each, leftover));
   return leftover.location !== undefined || isSucceeded ? findingOn(leftover) : null;
 }
 
