@@ -194,7 +194,7 @@ class RealSequence {
     const status = code === 0 ? 'completed' : code < 0 ? 'killed' : isRefused ? 'refused' : 'failed';
     counts[`${this.setup.engine} ${status}`] = (counts[`${this.setup.engine} ${status}`] ?? 0) + 1;
     if (command in CAUSES && !isRefused) this.oracle.expect(CAUSES[command]);
-    if (command === 'restore' && code === 0) this.hasSafetyCopy = true;
+    if (CAUSES[command] === 'restore' && code === 0) this.hasSafetyCopy = true;
     if (code === 0 && command === 'release') {
       this.copies.delete(args[2]);
       this.oracle.destroyed(args[2], { isAccepted: args.includes('--accept') });
@@ -215,12 +215,9 @@ class RealSequence {
     this.isServing = rows !== null;
     this.log.push(`  ${rows?.length ?? 'no'} rows of ${acknowledged.length}`);
     if (rows === null) return;
-    for (const name of await this.kept())
-      if (!this.copies.has(name)) {
-        const held = [...this.rows, ...acknowledged.filter((each) => each > Math.max(0, ...this.rows))];
-        this.copies.set(name, held);
-        if (this.hasSafetyCopy) this.copies.set(`safety copy of ${name}`, [...held]);
-      }
+    const held = [...this.rows, ...acknowledged.filter((each) => each > Math.max(0, ...this.rows))];
+    for (const name of await this.kept()) if (!this.copies.has(name)) this.copies.set(name, [...held]);
+    if (this.hasSafetyCopy) this.copies.set(`safety-copy-${this.log.length}`, held);
     this.hasSafetyCopy = false;
     this.rows = rows;
     if (this.isUserAtFault) oracle.expect('accident');
