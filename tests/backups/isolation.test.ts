@@ -8,7 +8,7 @@ import { intercepted } from '../rig/backups/intercepted.ts';
 import { hasPostgres } from '../rig/backups/postgres.ts';
 import { canRun, Site, statefulSet } from '../rig/backups/site.ts';
 import type { Kube } from '../rig/kubectl.ts';
-import { until } from '../rig/waiting.ts';
+import { retry, until } from '../rig/waiting.ts';
 
 const WAYS = ['hook', 'init', 'probe', 'sidecar', 'subscription'];
 /** A Service that the backup does not have, under a name that no rule rewrites. */
@@ -89,7 +89,7 @@ describe.skipIf(!canRun || !hasPostgres)('a database that is configured to reach
   async function seenBySource() {
     const log = await kube.ok(['logs', 'db-0', '-c', 'main']);
     // Other programs write to the same log, so an entry need not begin its line.
-    const others = [...log.matchAll(/<([^<>]*)> LOG: +connection (?:received|authorized).*/g)]
+    const others = [...log.matchAll(/<([^<>]*)> LOG: +(?:replication )?connection (?:received|authorized).*/g)]
       .filter(([, host]) => !['[local]', '127.0.0.1', '::1', ownAddress].includes(host))
       .map(([entry]) => entry);
     return {
@@ -143,11 +143,10 @@ describe.skipIf(!canRun || !hasPostgres)('a database that is configured to reach
     await site.run('restore', path, '-n', 'copy', '--no-verify', '--source-is-gone');
     // Every restore disables subscriptions.
     await sql('alter subscription subscription enable', site.in('copy'));
-    await until('the source has seen each way', async () => {
+    await retry('the source has seen each way', async () => {
       const { connections, writes } = await seenBySource();
-      return (
-        WAYS.every((way) => connections.includes(`application_name=${way}`)) && writes === 'hook init probe sidecar'
-      );
+      const unseen = WAYS.filter((way) => !connections.includes(`application_name=${way}`));
+      expect({ unseen, writes }).toEqual({ unseen: [], writes: 'hook init probe sidecar' });
     });
     expect((await seenBySource()).archive).toEqual(['copy', 'shop']);
   });

@@ -60,6 +60,27 @@ export const postgresql: Server = {
     ],
     'lock-table': ['LockTableFull', failing('select count(pg_advisory_xact_lock(n)) from t')],
     sequence: ['SequenceExhausted', failing("create sequence s as smallint; select max(nextval('s')) from t")],
+    // A second version of ICU is not installed, so the catalog records another.
+    'database-collation': [
+      'CollationMismatch',
+      async (db) => {
+        await sql(
+          db,
+          "create database sorted template template0 encoding 'UTF8' locale_provider icu icu_locale 'en' collation_version '1.0'",
+        );
+        return () => sql(db, 'alter database sorted refresh collation version');
+      },
+      /database sorted/,
+    ],
+    'named-collation': [
+      'CollationMismatchLogged',
+      (db) =>
+        sh(
+          db,
+          psql('postgres', 'sorted'),
+          "create collation old (provider = icu, locale = 'en', version = '1.0'); select 'a' < 'b' collate old",
+        ),
+    ],
     corruption: [
       'CorruptionLogged',
       async (db) => {

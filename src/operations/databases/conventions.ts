@@ -70,3 +70,6 @@ export function familyOf(database: Database | null | undefined, container: Conta
 export const pathsOf = (families: readonly ImageFamily[], kind: PathKind): readonly string[] => [
   ...new Set(families.flatMap(({ paths }) => paths[kind] ?? [])),
 ];
+
+/** Bitnami stopped updating its free images in August 2025, and moved their tags to this repository. */
+export const FROZEN_IMAGES = /(^|\/)bitnamilegacy\//;

@@ -20,8 +20,8 @@ export interface Database {
   readonly images: RegExp;
   /** The database whose clients can use this one instead. Default: `name`. */
   readonly protocol?: string;
-  /** Matches the variables that name the database that an entrypoint creates for the application. */
-  readonly databaseVariables?: RegExp;
+  /** The database that an entrypoint creates. Its default name in images and charts says nothing about the application. */
+  readonly initialDatabase?: { readonly variables: RegExp; readonly byDefault: string };
   /** Matches the file name of the server executable. */
   readonly server: RegExp;
   /** One member accepts writes and the others replicate it. */

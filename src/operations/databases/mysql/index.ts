@@ -9,7 +9,7 @@ const GROUP_NAME = /^(?![ \t]*[#;]).*group[-_]replication[-_]group[-_]name/im;
 
 export const MYSQL: Database = {
   name: 'MySQL',
-  databaseVariables: /^(MYSQL|MARIADB)_DATABASE$/,
+  initialDatabase: { variables: /^(MYSQL|MARIADB)_DATABASE$/, byDefault: 'my_database' },
   images: /^(mysql|mysql-server|percona|percona-server|percona-xtradb-cluster)$/,
   server: /^mysqld$/,
   hasLeader: true,

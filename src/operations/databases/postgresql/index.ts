@@ -13,7 +13,7 @@ export const CLONES_PRIMARY =
 
 export const POSTGRESQL: Database = {
   name: 'PostgreSQL',
-  databaseVariables: /^POSTGRES(QL)?_(DB|DATABASE)$/,
+  initialDatabase: { variables: /^POSTGRES(QL)?_(DB|DATABASE)$/, byDefault: 'postgres' },
   images: /^(postgres|postgresql(-repmgr)?|postgis|timescaledb(-ha)?|pgvector)$/,
   server: /^(postgres|postmaster)$/,
   hasLeader: true,

@@ -20,9 +20,6 @@ import { roleOf } from '../../databases/roles.ts';
 
 export const RELEASE_LABELS: readonly string[] = ['app.kubernetes.io/instance', 'release'];
 
-/** The defaults of images and charts, which say nothing about the application. */
-const DEFAULT_DATABASES: readonly string[] = ['postgres', 'my_database'];
-
 type Labelled = Pick<KubeObject, 'metadata'>;
 
 export const releaseOf = ({ metadata: { labels = {}, annotations = {} } }: Labelled): string =>
@@ -53,7 +50,7 @@ export function traitsOf(set: StatefulSet, container: Container): Traits {
   const { image = '', env = [] } = container;
   const labels = { ...set.spec.template.metadata?.labels, ...set.metadata.labels };
   const options = engine?.storage.fileOptions && commandLine(container).match(engine.storage.fileOptions);
-  const database = env.find(({ name }) => engine?.databaseVariables?.test(name))?.value ?? '';
+  const database = env.find(({ name }) => engine?.initialDatabase?.variables.test(name))?.value ?? '';
   return {
     statefulSet: set.metadata.name ?? '',
     configured: configuredIn(container, set),
@@ -63,7 +60,7 @@ export function traitsOf(set: StatefulSet, container: Container): Traits {
     release: releaseOf({ metadata: { ...set.metadata, labels } }),
     component: labels['app.kubernetes.io/component'] ?? '',
     serviceName: set.spec.serviceName ?? '',
-    database: DEFAULT_DATABASES.includes(database) ? '' : database,
+    database: database === engine?.initialDatabase?.byDefault ? '' : database,
     restoredBy: restoreTokenOf(set),
   };
 }

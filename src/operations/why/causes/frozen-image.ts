@@ -3,9 +3,7 @@ import { perdure } from '../../base/commands.ts';
 import { fix } from '../../base/finding.ts';
 import { reason } from '../../base/reason.ts';
 import { listed, plural } from '../../base/text.ts';
-
-/** Bitnami stopped updating its free images in August 2025, and moved their tags to this repository. */
-const FROZEN = /(^|\/)bitnamilegacy\//;
+import { FROZEN_IMAGES } from '../../databases/conventions.ts';
 
 /** The image's publisher no longer updates it. */
 export const frozenImage = cause({
@@ -14,7 +12,7 @@ export const frozenImage = cause({
   applies(set) {
     const { containers, initContainers = [] } = set.spec.template.spec;
     const images = [...new Set([...containers, ...initContainers].map(({ image = '' }) => image))].filter((image) =>
-      FROZEN.test(image),
+      FROZEN_IMAGES.test(image),
     );
     if (images.length === 0) return null;
     const { name = '', namespace = '' } = set.metadata;
