@@ -38,6 +38,8 @@ class HistorySequence {
 
   /** The runs that hang, each with the number of steps until it carries on. */
   stuck = [];
+  /** The backups that a failover has interrupted. What it lost was not stored yet, and they have no place in the log. */
+  overtaken = [];
 
   constructor(scene, { isBucket, isEncrypted }) {
     if (isBucket) scene.store.address = (name) => `s3://model/${name}`;
@@ -57,7 +59,11 @@ class HistorySequence {
 
   async expectRows(rows, at) {
     const { rows: acknowledged, lost = [] } = this.database.states.findLast(({ time }) => time <= at);
-    this.oracle.recoveredTo(at, rows, { acknowledged, lost, stored: await rowsIn(this.scene.store, this.allKeys) });
+    this.oracle.recoveredTo(at, rows, {
+      acknowledged,
+      lost,
+      stored: await rowsIn(this.scene.store, this.allKeys, this.overtaken),
+    });
   }
 
   choiceFor = (at) => ({
@@ -261,14 +267,16 @@ class HistorySequence {
       (task === 'log' ? perdure.backupLog : perdure.backup)(options, context),
     );
     await Promise.race([hung, ended]);
-    this.stuck.push({ stepsLeft: 2 + (pick % 3), resume, ended });
+    this.stuck.push({ stepsLeft: 2 + (pick % 3), resume, ended, failovers: this.database.failovers.length });
   }
 
   async resumeStuckJobs() {
     for (const job of this.stuck) {
       if (--job.stepsLeft !== 0) continue;
       job.resume();
-      await job.ended;
+      const { result } = await job.ended;
+      if (result && result.status.log === undefined && this.database.failovers.length > job.failovers)
+        this.overtaken.push(result.metadata.name);
       this.isShipping = false;
     }
   }

@@ -109,8 +109,9 @@ async function plainTextOf(bytes, keyFile) {
 }
 
 /** The rows in the complete backups and log pieces. */
-export async function rowsIn(store, keyFile) {
+export async function rowsIn(store, keyFile, except) {
   const files = namesIn(store, /^(db-\d|log\.)/)
+    .filter((name) => !except.includes(name))
     .filter((name) => !String(store.files.get(`${name}/backup.yaml`)).includes(NAMESAKE))
     .map((name) => store.files.get(dataPathOf(store, name)) ?? Buffer.alloc(0));
   for (const bytes of keyFile ? files : [])

@@ -117,7 +117,7 @@ export const logByPositions = (log: LogCommands): LogMethod => ({
     const database = (await isSameBranch({ member, log, readSpan }, ends, before)) ? current : branchAt(before);
     return async () => {
       const after = await markLog(member, log.mark);
-      if (after.term !== before.term) return undefined;
+      if (after.term !== before.term) throw new Error('the database failed over during the backup');
       // It may have started on a volume that was rolled back, whose log does not continue the copy.
       if (after.started !== before.started) throw new Error(`${member.name} restarted during the backup`);
       return withDigest(member, log, { ...spanUntil(before.position, after), database });
