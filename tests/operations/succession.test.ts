@@ -106,6 +106,16 @@ it.for([
       expect(await verdict(workload(chart)), JSON.stringify(chart)).toBe(opensOldFiles(chart) ? onOldFiles : REFUSED);
   }));
 
+it('admits only the same StatefulSet on the files of an orphaned member', () =>
+  withDatabase(async ({ scene, own, verdict }) => {
+    await scene.world.client.delete(here(STATEFUL_SETS), 'db', { propagationPolicy: 'Orphan' });
+    await scene.pass(20_000);
+    expect([await verdict(workload({ claim: 'old' })), await verdict(own)]).toEqual([
+      'SharesDataDirectory',
+      'admitted',
+    ]);
+  }));
+
 it('tells a replacement from what belongs beside the database', () =>
   withDatabase(async ({ verdict, remove }) => {
     const tool = { kind: 'Deployment', claim: 'none', command: ['sleep', 'infinity'] };

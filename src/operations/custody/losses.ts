@@ -74,7 +74,7 @@ export function withHistoryOf(ledger: Ledger, volumes: readonly string[], histor
   };
 }
 
-/** Leaves the losses in `history` to a DataPolicy. They apply again if the StatefulSet is recreated, and it forgets them. */
+/** Leaves the losses in `history` to a DataPolicy. They apply again if the StatefulSet is recreated. */
 export function withDelegated(ledger: Ledger, volumes: readonly string[], history: History): Ledger {
   const [cleared, lost] = [withHistoryOf(ledger, volumes, []), lossesIn(history)];
   if (lost.length === 0 || volumes.length === 0) return cleared;

@@ -1,13 +1,16 @@
 // Reviews the creation of a StatefulSet or Deployment against the DataPolicies of its namespace.
 
 import type { StatefulSet } from '../../../api/generated/types/apps.ts';
+import type { Pod } from '../../../api/generated/types/core.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { Client } from '../../../client/client.ts';
-import { PERSISTENT_VOLUME_CLAIMS, SERVICES, STATEFUL_SETS } from '../../../client/resources.ts';
+import { PERSISTENT_VOLUME_CLAIMS, PODS, SERVICES, STATEFUL_SETS } from '../../../client/resources.ts';
 import type { KubeObject, ResourceId } from '../../../schema/object.ts';
 import { isStatus } from '../../../schema/status.ts';
 import type { DataLocation, DataPolicy, PolicyStatus } from '../../base/data-policy.ts';
 import { DATA_POLICIES, OVERRIDE_ANNOTATION, protectedLocations, setsOf } from '../../base/data-policy.ts';
+import { setNameOf } from '../../base/facts/owner.ts';
+import { claimNames } from '../../base/facts/pod-facts.ts';
 import { selects } from '../../base/facts/selects.ts';
 import { nullIfMissing } from '../../base/reads.ts';
 import type { Reason } from '../../base/reason.ts';
@@ -34,6 +37,16 @@ interface Objection {
   readonly why: Reason;
 }
 
+/** A member outlives its StatefulSet while it shuts down, and for good after `--cascade=orphan`. */
+async function hasMemberOnClaim(
+  client: Client,
+  namespace: string,
+  { statefulSet, claim }: DataLocation,
+): Promise<boolean> {
+  const { items } = await client.list<Pod>({ ...PODS, namespace });
+  return items.some((pod) => setNameOf(pod.metadata.name ?? '') === statefulSet && claimNames(pod).includes(claim));
+}
+
 async function predecessorAt(
   client: Client,
   workload: KubeObject,
@@ -56,7 +69,7 @@ async function predecessorAt(
     location,
     profile: policy.status?.profile,
     isPresent: set !== null && set.metadata.deletionTimestamp === undefined,
-    hasPods: set?.spec.replicas > 0 || set?.status?.replicas > 0,
+    hasPods: set?.spec.replicas > 0 || (await hasMemberOnClaim(client, metadata.namespace ?? '', location)),
     takenServices,
     findsOwnClaim: Boolean(own),
   };
@@ -115,12 +128,9 @@ export async function admitWorkload(client: Client, clock: Clock, creation: Crea
       );
     if (dryRun) return;
     try {
-      await storeStatus(client, overridden.policy, withAllowed(creation, overridden, clock.now()), false);
+      return await storeStatus(client, overridden.policy, withAllowed(creation, overridden, clock.now()), true);
     } catch (error) {
-      if (isStatus(error, 'Conflict') && attempt < MAX_TRIES) continue;
-      throw error;
+      if (!isStatus(error, 'Conflict') || attempt === MAX_TRIES) throw error;
     }
-    const metadata = { annotations: { [OVERRIDE_ANNOTATION]: null } };
-    return void (await client.patch({ ...DATA_POLICIES, namespace }, policy, 'merge', { metadata }));
   }
 }

@@ -24,6 +24,7 @@ export interface Predecessor {
   readonly profile: string | undefined;
   /** Its StatefulSet exists, and is not being deleted. */
   readonly isPresent: boolean;
+  /** A member has the claim, or its StatefulSet would start one. */
   readonly hasPods: boolean;
   /** Its Services that select the new workload's pods. */
   readonly takenServices: readonly string[];
@@ -137,7 +138,9 @@ export function whyReplaces(workload: KubeObject, found: Predecessor): Reason | 
   const [place, lack] = [whyInItsPlace(set, container, found), whyWithoutData(set, container, location, profile)];
   const { statefulSet: name, claim, directory } = location;
   // A ReadWriteOnce claim admits two pods on one node, and an entrypoint may remove the other server's lock file.
-  if (lack === undefined) return isPresent && hasPods ? gate.SharesDataDirectory({ name, claim }) : null;
+  // A StatefulSet of the same name cannot create a second pod for a member.
+  if (lack === undefined)
+    return hasPods && !isNamesake(workload, location) ? gate.SharesDataDirectory({ name, claim }) : null;
   if (place === undefined) return null;
   return gate.ReplacesDatabase({ name, claim, directory, error: `${place}, and ${lack}` });
 }
