@@ -26,8 +26,8 @@ const DOWNTIME: Readonly<Record<Plan['downtime'], string>> = {
   all: 'the whole database is down',
 };
 
-export const planLines = ({ operation, namespace, name, steps, downtime, risks }: Plan): readonly string[] => [
-  `${operation} sts/${name} in namespace ${namespace}:`,
+export const planLines = ({ operation, namespace, kind, name, steps, downtime, risks }: Plan): readonly string[] => [
+  `${operation} ${kind === 'Deployment' ? 'deploy' : 'sts'}/${name} in namespace ${namespace}:`,
   ...steps.map(({ description }, index) => `  ${index + 1}. ${description}`),
   `Downtime: ${DOWNTIME[downtime]}`,
   ...risks.map((risk) => `Note: ${risk}`),

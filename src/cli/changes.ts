@@ -6,6 +6,7 @@ import { withInCluster } from './backup-options.ts';
 import type { Options } from './change.ts';
 import { copying, restarting, SET, setName, withShared } from './change-options.ts';
 import { withCommon } from './common.ts';
+import { registerMigrate } from './migrate.ts';
 import { UserError } from './output.ts';
 import { registerUpgrade } from './upgrade.ts';
 
@@ -127,6 +128,7 @@ export function registerChanges(program: Command): void {
       .option('--to <member>', 'the new leader; default: a follower that has caught up'),
   ).action(action('switchover'));
   registerUpgrade(program);
+  registerMigrate(program);
   withCommon(program.command('run-job <namespace> <name>', { hidden: true }))
     .description('what the Job of --in-cluster runs')
     .action(async (namespace: string, name: string, _options: object, command: Command) =>

@@ -22,6 +22,8 @@ export type { BackupStore, Draft } from './backup/stores/store.ts';
 export { type OperationContext, OperationError, type Progress } from './base/context.ts';
 export type { ChangeOptions, ChangePlan, ChangeResult } from './changes/change.ts';
 export { type ListedVolume, listVolumes } from './changes/list-volumes.ts';
+export type { MigrateOptions, MigrateResult } from './changes/migrate/options.ts';
+export { migrate } from './changes/migrate.ts';
 export { type MoveOptions, move } from './changes/move.ts';
 export { type RebuildOptions, rebuild } from './changes/rebuild.ts';
 export { type RecreateOptions, recreate } from './changes/recreate.ts';

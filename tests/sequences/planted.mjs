@@ -62,7 +62,7 @@ export const PLANTED = {
     '',
   ]),
   'undo-served': bug('recovery undoes volumes that have served', after('postgresql', 'upgrade', 'kill', 'apply-new'), [
-    'changes/upgrade/conversion/cut-over.ts',
+    'changes/settle-cut-over.ts',
     "if (!isStarted && journal.state.phase !== 'prepared') return 'invalid';",
     "if (isStarted) return 'invalid';",
   ]),
@@ -88,7 +88,7 @@ export const PLANTED = {
   ]),
   'partial-undo': bug('an undo keeps the new image', after('postgresql', 'upgrade', 'apply-new'), [
     'custody/swap/swap.ts',
-    'if (!hasImagesOf({ workload }, current)) return false;',
+    '!isMeantFor(set, current) || ',
     '',
   ]),
   'forward-only-rotation': bug(
@@ -196,9 +196,9 @@ export const PLANTED = {
     ['changes/set/undo-restart.ts', 'if (!isSafe ||', 'if (true ||'],
   ),
   'clean-up-first': bug('an undo waits for helpers on a dead node', after('postgresql', 'upgrade', 'power-off'), [
-    'changes/upgrade/conversion/cut-over.ts',
+    'changes/settle-cut-over.ts',
     'await deleteIfMarked(context, pod, token);',
-    "if (await deleteIfMarked(context, pod, token)) await (await import('../../../workload/pods/wait.ts')).untilGone(context, pod.target, pod.name);",
+    "if (await deleteIfMarked(context, pod, token)) await (await import('../workload/pods/wait.ts')).untilGone(context, pod.target, pod.name);",
   ]),
   'unread-journal': bug(
     'why takes the claims of an unfinished operation for leftovers',

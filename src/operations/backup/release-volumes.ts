@@ -7,6 +7,7 @@ import { mayDestroy, upholdsProofs, withoutSupport, withRewindNoted } from '../c
 import type { VolumesOptions } from '../custody/kept-volumes.ts';
 import { locked, unmount } from '../custody/kept-volumes.ts';
 import { readLedger, updateLedger } from '../custody/ledger.ts';
+import { successorText } from '../custody/migration/sides.ts';
 import type { Permit } from '../custody/permits.ts';
 import { lossAccepted, superseded } from '../custody/permits.ts';
 import type { RestoreRecord } from '../custody/record.ts';
@@ -15,7 +16,7 @@ import { accepting, accepts, flagFor } from '../custody/risks.ts';
 import { withProofOf } from '../custody/swap/format-1.ts';
 import { releaseSet } from '../custody/swap/swap.ts';
 import type { VolumeSet } from '../custody/swap/volume-set.ts';
-import { commandFor, unfinishedSwap, volumeNames } from '../custody/swap/volume-set.ts';
+import { commandFor, replacedIn, unfinishedSwap, volumeNames } from '../custody/swap/volume-set.ts';
 import { relatedSets } from '../workload/database.ts';
 import { liveVersionOf, nameOf, typed } from '../workload/objects.ts';
 import { referenceTo } from '../workload/workload.ts';
@@ -36,12 +37,18 @@ async function checkSuperseded(
   options: ReleaseVolumesOptions,
   abandoned: RestoreRecord | undefined,
 ): Promise<Permit<'erase'>> {
-  const workload = referenceTo(typed(set.workload));
+  const successor = { namespace: set.namespace, workload: replacedIn(set) };
+  const workload = successorText(set);
   const override = `pass ${flagFor('only-copy')}`;
-  const ledger = await readLedger(context, placeOf(set));
-  const now = await observe(context, set, ledger);
+  if (set.migration?.external !== undefined)
+    throw new OperationError(
+      `Perdure does not track the server behind ${workload}, so it cannot tell whether that still has the data of ${options.name}. Check that server and its backups, and then ${override}`,
+    );
+  const ledger = await readLedger(context, placeOf(successor));
+  const now = await observe(context, successor, ledger);
   const verdict = mayDestroy(volumeNames(set), withProofOf(set, ledger, now), now);
-  if (verdict.kind === 'unproved') await updateLedger(context, placeOf(set), (latest) => withRewindNoted(latest, now));
+  if (verdict.kind === 'unproved')
+    await updateLedger(context, placeOf(successor), (latest) => withRewindNoted(latest, now));
   if (verdict.kind === 'unique')
     throw new OperationError(
       `${options.name} may have data that ${workload} lacks. Either its replacement was never proved to have all of it, or the database has since lost data or changed its identity. To delete it anyway, ${override}`,
@@ -50,7 +57,7 @@ async function checkSuperseded(
     throw new OperationError(
       `${options.name} may have data that ${workload} lacks, because older data took its place and no safety copy was made. To delete it anyway, ${override}`,
     );
-  const current = await liveVersionOf(context, set.namespace, set.workload);
+  const current = await liveVersionOf(context, set.namespace, successor.workload);
   const doubt =
     abandoned !== undefined && hasBegunReplacing(abandoned)
       ? 'is in the middle of a restore'

@@ -12,7 +12,7 @@ export interface SavedSchedule {
   readonly spec: ScheduleSpec;
 }
 
-const isOfWorkload = (schedule: BackupSchedule): boolean => ['sts', 'deploy'].includes(subjectOf(schedule).kind);
+export const isOfWorkload = (schedule: BackupSchedule): boolean => ['sts', 'deploy'].includes(subjectOf(schedule).kind);
 
 /** Whether a schedule backs up this StatefulSet or Deployment, by itself or as part of an application. */
 export function backsUp(

@@ -33,3 +33,14 @@ export function lastingUid({ metadata: { uid, annotations } }: Pick<KubeObject, 
   const [first, own] = annotations?.[ORIGINAL_UID_ANNOTATION]?.split('/') ?? [];
   return /^[\da-f-]{36}$/.test(first ?? '') && (own === '' || own === uid) ? first : uid;
 }
+
+/**
+ * The class of a claim that keeps a migrated database's former workload from starting empty. No such StorageClass exists,
+ * so the claim never binds.
+ */
+export const PLACEHOLDER_CLASS = 'migrated.perdure.dev';
+
+export const isPlaceholder = ({ spec }: KubeObject): boolean => spec.storageClassName === PLACEHOLDER_CLASS;
+
+/** Names the Secret with a workload's password, as `NAME/KEY`, if the server's container is not given it. */
+export const LOGIN_ANNOTATION = 'perdure.dev/login-secret';

@@ -13,6 +13,7 @@ import type { OperationRecord } from '../custody/record.ts';
 import type { Acceptance } from '../custody/risks.ts';
 import type { Swap } from '../custody/swap/volume-set.ts';
 import type { Permission } from '../workload/permissions.ts';
+import type { WorkloadKind } from '../workload/workload.ts';
 
 export interface ChangeOptions extends Acceptance {
   readonly namespace: string;
@@ -49,6 +50,8 @@ export interface ChangePlan {
   readonly operation: string;
   readonly namespace: string;
   readonly name: string;
+  /** Default: StatefulSet. */
+  readonly kind?: WorkloadKind;
   /** Empty if there is nothing to do. */
   readonly steps: readonly PlannedStep[];
   /**
@@ -125,6 +128,8 @@ export interface ChangeState extends OperationRecord {
   readonly managedFields?: KubeObject['metadata']['managedFields'] | undefined;
   /** The address of the backup from before an upgrade. */
   readonly backup?: string | undefined;
+  /** The fingerprint of a migrated database, which its final check expects. */
+  readonly arrived?: string | undefined;
   /** Present while all members are switching to new volumes. */
   readonly cutOver?: CutOverState | undefined;
 }
@@ -132,11 +137,13 @@ export interface ChangeState extends OperationRecord {
 export interface CutOverState {
   /** The ID of the new `VolumeSet`. */
   readonly id: string;
-  /** The identity of the converted data. */
+  /** The identity of the converted or migrated data. */
   readonly identity?: string | undefined;
   /** What the old volumes held when they were copied, and how to read that again. */
   readonly copied?: {
     readonly digests: Readonly<Record<string, string>>;
+    /** The directory of each volume that the digests cover. Default: all of it. */
+    readonly directory?: string | undefined;
     readonly checksums?: boolean | undefined;
     readonly moverImage?: string | undefined;
   };

@@ -71,14 +71,19 @@ export interface Change {
   afterFailure?(run: Run): Promise<void>;
 }
 
-const keyOf = ({ namespace, name }: ChangeOptions): JournalKey => ({
+export const keyOf = ({ namespace, name }: ChangeOptions): JournalKey => ({
   operation: 'change',
   namespace,
   workload: name,
   locksDatabase: true,
 });
 
-function runOf(given: Context, options: ChangeOptions, state: ChangeState, recalled: Run['recalled'] = []): Run {
+export function runOf<Options extends ChangeOptions>(
+  given: Context,
+  options: Options,
+  state: ChangeState,
+  recalled: Run['recalled'] = [],
+): Run & { readonly options: Options } {
   const journal = new Journal(given, keyOf(options), state);
   return { context: journal.fence(given), options, journal, restarts: [], keptLogs: new Map(), recalled };
 }
@@ -106,7 +111,7 @@ async function recordEvent({ context, options }: Run, reason: string, message: s
   await client.create({ ...EVENTS, namespace }, event).catch(() => {});
 }
 
-const recovery = ({ command }: ChangeState) => ({
+export const recovery = ({ command }: ChangeState) => ({
   name: 'recover',
   description: `finish or undo the step in which "${command}" was interrupted`,
 });
@@ -124,7 +129,7 @@ function recoveryPlan({ namespace, name }: ChangeOptions, { operation }: Change,
   };
 }
 
-async function confirm({ confirm }: ChangeOptions, plan: ChangePlan): Promise<void> {
+export async function confirm({ confirm }: ChangeOptions, plan: ChangePlan): Promise<void> {
   if ((await confirm?.(plan)) === false) throw new OperationError('cancelled; nothing was changed');
 }
 

@@ -11,7 +11,7 @@ import { podNamed, release } from './gate/hold.ts';
 import { endDisruption } from './gate/restart.ts';
 import { look } from './gate/view.ts';
 import { settleSet } from './set/replace.ts';
-import { settleCutOver } from './upgrade/conversion/cut-over.ts';
+import { settleCutOver } from './settle-cut-over.ts';
 import { settleManagers } from './upgrade/rolling.ts';
 import { settleSwap } from './volumes/swap.ts';
 

@@ -8,6 +8,7 @@ import { mayDestroy } from '../custody/decide.ts';
 import { findJournal } from '../custody/journal.ts';
 import { isReplacementGone, lockFor, type UseVolumesOptions } from '../custody/kept-volumes.ts';
 import { readLedger } from '../custody/ledger.ts';
+import { checkNotMigrated } from '../custody/migration/sides.ts';
 import { accepts, flagFor } from '../custody/risks.ts';
 import { parkedBindings } from '../custody/swap/bindings.ts';
 import { withProofOf } from '../custody/swap/format-1.ts';
@@ -96,8 +97,10 @@ async function plan(run: Run, view: View, name: string, discard: boolean): Promi
   const { snapshot, set } = view;
   // `runChange` finishes any interrupted swap before it calls this function. If `kept` no longer exists, that swap has
   // already put its volumes back in use.
-  const kept = (await setsIn(run.context, run.options.namespace)).find((each) => setName(each) === name);
+  const sets = await setsIn(run.context, run.options.namespace);
+  const kept = sets.find((each) => setName(each) === name);
   if (kept === undefined) return undefined;
+  checkNotMigrated(sets, kept.workload, kept);
   const member = memberOf(snapshot.facts, kept.member!);
   const hasLostData = snapshot.data?.history?.some(({ lost }) => lost?.params.member === member.name);
   // The only member has no follower that its older data could overwrite, and its present volumes are kept.

@@ -38,7 +38,7 @@ export async function waitUntil(
 }
 
 /** Returns the run for helper pods that a stopped member may have to wait for. */
-export const withStallLimit = (run: Run): Run => ({
+export const withStallLimit = <Own extends Run>(run: Own): Own => ({
   ...run,
   context: watchingHelpers(run.context, run.options.timeoutMs),
 });

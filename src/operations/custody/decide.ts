@@ -297,3 +297,7 @@ export function converted(ledger: Ledger, identity: string | undefined): Ledger 
   const leaders = successor.evidence.leaders.map((each) => ({ ...each, identity, ...(each.term && { term: 1 }) }));
   return { ...ledger, successor: { ...successor, evidence: { ...successor.evidence, leaders } } };
 }
+
+/** After a migrated database has been seen to serve the data of the `kept` volumes. `former` is its source's ledger. */
+export const afterMigration = (ledger: Ledger, now: Observation, former: Ledger, kept: readonly string[]): Ledger =>
+  withStates(confirmed(ledger, now), partialAmong(former, kept), 'superseded');

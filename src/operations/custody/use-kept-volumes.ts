@@ -5,9 +5,10 @@ import type { KubeObject } from '../../schema/object.ts';
 import { type Context, contextOf, lending, type OperationContext, OperationError } from '../base/context.ts';
 import type { Deployment, StatefulSet } from '../base/observed.ts';
 import { nullIfMissing } from '../base/reads.ts';
+import { reason } from '../base/reason.ts';
 import { shellQuote } from '../base/text.ts';
 import { workloadOf } from '../workload/database.ts';
-import { liveVersionOf, typed } from '../workload/objects.ts';
+import { liveVersionOf, nameOf, typed } from '../workload/objects.ts';
 import { warnOfNewerSecrets, warnOfRejectedPasswords } from '../workload/passwords.ts';
 import { referenceTo } from '../workload/workload.ts';
 import { recordReplaced } from './custodian.ts';
@@ -20,6 +21,7 @@ import {
   unmount,
   type VolumesOptions,
 } from './kept-volumes.ts';
+import { checkNotMigrated } from './migration/sides.ts';
 import { accepting, accepts, flagFor } from './risks.ts';
 import { confirmServing } from './swap/confirm.ts';
 import { warnOfImmutableFields, warnOfNamedClaims } from './swap/immutable-fields.ts';
@@ -31,7 +33,8 @@ import { checkServicesFollow } from './swap/services.ts';
 import { whyReplicaMayLead } from './swap/stale-replicas.ts';
 import { useSet } from './swap/swap.ts';
 import { whyStopMayLoseData } from './swap/volatile-data.ts';
-import { commandFor, setName, unfinishedSwap, type VolumeSet, workloadNamedIn } from './swap/volume-set.ts';
+import { commandFor, replacedIn, setName, unfinishedSwap, type VolumeSet, workloadNamedIn } from './swap/volume-set.ts';
+import { unfinishedWork } from './unfinished.ts';
 
 /** @throws OperationError if a running replica has data that its restart would discard */
 async function checkReplicas(context: Context, { namespace, workload }: VolumeSet): Promise<void> {
@@ -41,6 +44,21 @@ async function checkReplicas(context: Context, { namespace, workload }: VolumeSe
     throw new OperationError(
       `nothing was changed: ${why}. Save what you need, and then pass ${flagFor('replica-data')}`,
     );
+}
+
+/** The lock is that of the returning workload. @throws OperationError if a command is at work on the one in service */
+async function checkOtherSide(context: Context, set: VolumeSet): Promise<void> {
+  const name = nameOf(replacedIn(set));
+  const rival = name === nameOf(set.workload) ? undefined : await unfinishedWork(context, set.namespace, name);
+  if (rival !== undefined) throw new OperationError(`nothing was changed: ${rival}`);
+  context.warn(
+    reason(
+      'ManifestsDiffer',
+      { subject: referenceTo(typed(set.workload)), fields: ['manifests'], command: 'perdure migrate' },
+      (p) =>
+        `${p.subject} returns with the manifests and the data that it had. Go back to those manifests in your release too`,
+    ),
+  );
 }
 
 export interface UsedVolumes {
@@ -56,7 +74,8 @@ async function checkUse(
   options: UseVolumesOptions,
   isUnfinished: boolean,
 ): Promise<void> {
-  const workload = referenceTo(typed(set.workload));
+  const inService = { ...set, workload: replacedIn(set) };
+  const workload = referenceTo(typed(inService.workload));
   if (set.isUnused)
     throw new OperationError(`${options.name} belongs to an unfinished restore. Run that restore again`);
   const danger = await whyReplicaMayLead(context, set);
@@ -65,7 +84,9 @@ async function checkUse(
     if (!isUnfinished) throw new OperationError(`nothing was changed: ${danger}`);
     context.warn(danger);
   }
-  const volatile = context.accepted?.includes('volatile-data') ? undefined : await whyStopMayLoseData(context, set);
+  const volatile = context.accepted?.includes('volatile-data')
+    ? undefined
+    : await whyStopMayLoseData(context, inService);
   if (volatile !== undefined) {
     const loss = `${volatile}, so stopping ${workload} may lose writes`;
     if (!isUnfinished)
@@ -74,10 +95,11 @@ async function checkUse(
       );
     context.warn(loss);
   }
-  if (!accepts(options, 'replica-data') && !isUnfinished) await checkReplicas(context, set);
-  const current = isUnfinished ? null : await liveVersionOf(context, set.namespace, set.workload);
+  if (!accepts(options, 'replica-data') && !isUnfinished) await checkReplicas(context, inService);
+  const current = isUnfinished ? null : await liveVersionOf(context, set.namespace, inService.workload);
   if (current === null) return;
   await checkCanStop(context, current);
+  if (set.migration !== undefined) return checkOtherSide(context, set);
   await checkReplicaSets(context, typed(current));
   await checkServicesFollow(context, typed(current), typed(set.workload), set.objects);
   warnOfImmutableFields(context, typed(set.workload), typed(current));
@@ -92,13 +114,14 @@ async function putIntoService({ context, set, sets, takeOver, commit }: Locked, 
     commit();
     return void (await startReplicaSets(context, namespace, workload));
   }
+  checkNotMigrated(sets, replacedIn(set), set);
   await checkUse(context, set, options, isSwapping(set, sets));
   await unmount(context, set);
   await takeOver();
   context.report({ kind: 'step', step: 'swap', description: `check ${name}, and swap it in` });
   const isUndo = unfinishedSwap(sets, workload)?.outgoing === set;
   const beforeStop = async (): Promise<void> => {
-    const current = isUndo ? null : await liveVersionOf(context, namespace, set.workload);
+    const current = isUndo || set.migration ? null : await liveVersionOf(context, namespace, set.workload);
     if (current !== null) await stopReplicaSets(context, typed(current));
   };
   const kept = await useSet(context, set, `replaced by ${name}`, { starts: true, keepsFields: !isUndo, beforeStop });

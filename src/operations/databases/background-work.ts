@@ -22,7 +22,11 @@ const VALUE = String.raw`(?:\$\([^()]*\)|\$\{[^{}]*\}|\$?[\w.-]+)`;
  * The PostgreSQL parameters that are set to 0 to stop subscriptions, pg_cron and TimescaleDB's jobs. WAL archiving and
  * standby mode need no entry, because every restore turns them off.
  */
-const WORKERS = ['max_logical_replication_workers', 'cron.launch_active_jobs', 'timescaledb.max_background_workers'];
+export const WORKERS: readonly string[] = [
+  'max_logical_replication_workers',
+  'cron.launch_active_jobs',
+  'timescaledb.max_background_workers',
+];
 const postgresql: Quiet = {
   // `command` below sets the parameters in postgresql.auto.conf. Values on the server's command line would override
   // that file, so rewrite those values to 0 as well.

@@ -4,6 +4,7 @@ import type { BackupProfile } from './backup-profile.ts';
 import type { ImageFamily } from './conventions.ts';
 import type { Diagnosis } from './diagnosis.ts';
 import type { ImageName } from './image-name.ts';
+import type { MigrationDriver } from './migration-driver.ts';
 import type { DataProfile } from './profile.ts';
 import type { RestartDriver } from './restart/driver.ts';
 import type { Symptoms } from './service.ts';
@@ -86,6 +87,7 @@ export interface ManagedDatabase extends Database {
   readonly majors?: readonly [number, number];
   readonly releases?: ReleaseRules;
   readonly upgrade?: UpgradeDriver;
+  readonly migration?: MigrationDriver;
   readonly diagnosis?: Diagnosis;
   /** Keyed by profile name, because not every mode of a database supports password changes. */
   readonly accounts?: Readonly<Record<string, AccountDriver>>;

@@ -18,12 +18,14 @@ import { mariadbAccounts } from './mariadb/accounts/index.ts';
 import { MARIADB } from './mariadb/index.ts';
 import { mariadbRestarts } from './mariadb/restart/index.ts';
 import { mariadbVersions } from './mariadb/upgrade/index.ts';
+import type { MigrationDriver } from './migration-driver.ts';
 import { mongodbAccounts } from './mongodb/accounts/index.ts';
 import { MONGODB } from './mongodb/index.ts';
 import { mongodbRestarts } from './mongodb/restart/index.ts';
 import { mongodbVersions } from './mongodb/upgrade/index.ts';
 import { mysqlAccounts } from './mysql/accounts/index.ts';
 import { MYSQL } from './mysql/index.ts';
+import { migrationFor } from './mysql/migration/index.ts';
 import { mysqlRestarts } from './mysql/restart/index.ts';
 import { mysqlVersions } from './mysql/upgrade/index.ts';
 import { OPENSEARCH } from './opensearch/index.ts';
@@ -35,12 +37,14 @@ import { postgresqlAccounts } from './postgresql/accounts/index.ts';
 import { postgresqlImage } from './postgresql/diagnosis/image.ts';
 import { postgresqlSlots } from './postgresql/diagnosis/slots.ts';
 import { POSTGRESQL } from './postgresql/index.ts';
+import { postgresqlMigration } from './postgresql/migration/index.ts';
 import { postgresqlRestarts } from './postgresql/restart/index.ts';
 import { postgresqlVersions } from './postgresql/upgrade/index.ts';
 import { RABBITMQ } from './rabbitmq/index.ts';
 import { rabbitmqVersions } from './rabbitmq/upgrade/index.ts';
 import { redisAccounts } from './redis/accounts/index.ts';
 import { REDIS } from './redis/index.ts';
+import { redisMigration } from './redis/migration/index.ts';
 import { redisRestarts } from './redis/restart/index.ts';
 import { redisVersions } from './redis/upgrade/index.ts';
 import type { RestartDriver } from './restart/driver.ts';
@@ -54,13 +58,32 @@ export const MANAGED: readonly ManagedDatabase[] = [
     ...POSTGRESQL,
     ...postgresqlVersions,
     ...postgresqlRestarts,
+    migration: postgresqlMigration,
     accounts: { postgresql: postgresqlAccounts },
     diagnosis: { ...postgresqlImage, slots: postgresqlSlots },
   },
   { ...PATRONI, ...patroniVersions, ...patroniRestarts, diagnosis: { slots: postgresqlSlots } },
-  { ...MYSQL, ...mysqlVersions, ...mysqlRestarts, accounts: { mysql: mysqlAccounts } },
-  { ...MARIADB, ...mariadbVersions, ...mariadbRestarts, accounts: { mariadb: mariadbAccounts } },
-  { ...REDIS, ...redisVersions, ...redisRestarts, accounts: { redis: redisAccounts, 'redis-cluster': redisAccounts } },
+  {
+    ...MYSQL,
+    ...mysqlVersions,
+    ...mysqlRestarts,
+    migration: migrationFor('mysql'),
+    accounts: { mysql: mysqlAccounts },
+  },
+  {
+    ...MARIADB,
+    ...mariadbVersions,
+    ...mariadbRestarts,
+    migration: migrationFor('mariadb'),
+    accounts: { mariadb: mariadbAccounts },
+  },
+  {
+    ...REDIS,
+    ...redisVersions,
+    ...redisRestarts,
+    migration: redisMigration,
+    accounts: { redis: redisAccounts, 'redis-cluster': redisAccounts },
+  },
   { ...MONGODB, ...mongodbVersions, ...mongodbRestarts, accounts: { mongodb: mongodbAccounts } },
   { ...ETCD, ...etcdVersions, ...etcdRestarts },
   { ...ZOOKEEPER, ...zookeeperVersions },
@@ -82,6 +105,10 @@ export const rulesOf = (profile: string): ReleaseRules | undefined => managedBy(
 /** A custom profile gets an empty driver, because the built-in commands may not work in its containers. */
 export const upgradeOf = (profile: string | undefined): UpgradeDriver =>
   (PROFILES.some(({ name }) => name === profile) && managedBy(profile)?.upgrade) || {};
+
+/** Only a database's plain profile has one, because its other modes elect their leader or spread their data. */
+export const migrationOf = (profile: string | undefined): MigrationDriver | undefined =>
+  MANAGED.find((each) => each.profile?.name === profile)?.migration;
 
 export const restartOf = (profile = ''): RestartDriver => managedBy(profile)?.restart?.[profile] ?? {};
 

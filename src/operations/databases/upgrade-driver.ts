@@ -30,7 +30,12 @@ export interface Hop {
 }
 
 /** The IDs in custody/risks.ts that can override a database's objection to an upgrade. */
-type UpgradeRisk = 'locked-accounts' | 'replication-progress' | 'unchecked-prerequisite' | 'unsupported-upgrade';
+type UpgradeRisk =
+  | 'locked-accounts'
+  | 'replication-progress'
+  | 'unchecked-prerequisite'
+  | 'unsupported-upgrade'
+  | 'volatile-data';
 
 export interface Objection {
   readonly why: string;

@@ -26,7 +26,9 @@ export interface Terminal {
 
 /** The same request gets the same name, whatever the order of its flags. The name must not reveal a password. */
 function nameOf({ operation, namespace, options }: JobRequest): string {
-  const entries = Object.entries(options).filter(([key, value]) => value !== undefined && key !== 'password');
+  const entries = Object.entries(options).filter(
+    ([key, value]) => value !== undefined && !['password', 'manifests'].includes(key),
+  );
   const hash = sha256Hex(JSON.stringify([namespace, entries.sort(([a], [b]) => (a < b ? -1 : 1))]));
   return `perdure-${operation.toLowerCase()}-${hash.slice(0, 10)}`;
 }

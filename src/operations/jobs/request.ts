@@ -1,10 +1,12 @@
 // The operations that can run as a Job. A request is plain JSON, so the terminal and the Job call the same code.
+
 import { backupApplication } from '../backup/application/backup.ts';
 import { backup } from '../backup/backup.ts';
 import { backupLog } from '../backup/backup-log.ts';
 import { type StoreOptions, withBackup, withStore } from '../backup/claim-store/with-store.ts';
 import { planRestore, restore } from '../backup/restore/restore.ts';
 import type { OperationContext } from '../base/context.ts';
+import { migrate } from '../changes/migrate.ts';
 import { move } from '../changes/move.ts';
 import { rebuild } from '../changes/rebuild.ts';
 import { recreate } from '../changes/recreate.ts';
@@ -24,6 +26,7 @@ const OPERATIONS = {
   rebuild,
   switchover,
   upgrade,
+  migrate,
   rotate,
 };
 

@@ -1,10 +1,11 @@
 // Reads a database as a whole. A chart may run its primary and its read replicas as separate StatefulSets.
 
 import { type Context, OperationError, unlessCancelled } from '../base/context.ts';
-import { policySpec } from '../base/data-policy.ts';
+import { type Connection, policySpec } from '../base/data-policy.ts';
 import type { KnownData, SetDataFacts } from '../base/member-facts.ts';
 import type { StatefulSet } from '../base/observed.ts';
 import { readAll, unlessForbidden } from '../base/reads.ts';
+import { LOGIN_ANNOTATION } from '../base/set-identity.ts';
 import { PROFILE_ANNOTATION } from '../databases/profile.ts';
 import { type DataProfile, discoverPartners, profilesIn, queryDatabase } from '../members/index.ts';
 import { profileFor } from '../members/select.ts';
@@ -58,7 +59,9 @@ export async function workloadOf({ client }: Context, set: StatefulSet): Promise
   // Read the connection settings from the workload's DataPolicy. If there is no policy, or the user may not read it,
   // the backup uses the settings that it discovers from the pod.
   const policy = isDeployment(set) ? null : await readPolicyOf(client, namespace, name).catch(unlessForbidden);
-  const { connection } = policySpec(policy ?? undefined);
+  const [secret, passwordKey] = set.metadata.annotations?.[LOGIN_ANNOTATION]?.split('/') ?? [];
+  const annotated = secret && passwordKey ? { secret: { name: secret, passwordKey } } : undefined;
+  const connection: Connection = (policy === null && annotated) || policySpec(policy ?? undefined).connection;
   const profile = profileFor(set, await profilesIn(client), connection.container);
   const named = set.metadata.annotations?.[PROFILE_ANNOTATION];
   if (named !== undefined && profile === undefined)

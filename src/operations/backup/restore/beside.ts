@@ -34,7 +34,7 @@ const REFERENCES: Readonly<Record<string, string>> = {
 const NAMES = ['name', 'secretName', 'claimName'];
 const REQUIRED = 'requiredDuringSchedulingIgnoredDuringExecution';
 
-function withStandIns(value: unknown, standIns: Surroundings['standIns'], kind?: string): unknown {
+export function withStandIns(value: unknown, standIns: Surroundings['standIns'], kind?: string): unknown {
   if (Array.isArray(value)) return value.map((each) => withStandIns(each, standIns));
   if (!isRecord(value)) return value;
   return Object.fromEntries(

@@ -62,10 +62,13 @@ export function whyIsolated(
   policies: readonly KubeObject[],
   members: readonly Transition[],
   others: readonly Omit<Transition, 'after'>[],
+  leaving: readonly Omit<Transition, 'after'>[] = [],
 ): string | undefined {
   const namespace = members[0]?.before.namespace ?? '';
   const named = namedClients(policies, namespace)
-    .filter((each) => each.namespace !== namespace || !members.some(({ before }) => isLike(each, before)))
+    .filter(
+      (each) => each.namespace !== namespace || ![...members, ...leaving].some(({ before }) => isLike(each, before)),
+    )
     .map((before) => ({ name: 'its clients', before }));
   const peers = [...members, ...[...others, ...named].map((each) => ({ ...each, after: each.before }))];
   const newlyDenying = (from: Transition, to: Transition): readonly string[] =>

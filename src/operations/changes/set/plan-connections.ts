@@ -23,7 +23,7 @@ interface Surroundings {
   readonly others: readonly Pod[];
 }
 
-const endpointOf = ({ metadata, spec }: Pod): Endpoint => ({
+export const endpointOf = ({ metadata, spec }: Pod): Endpoint => ({
   namespace: metadata.namespace ?? '',
   labels: metadata.labels,
   containers: [...spec.containers, ...(spec.initContainers ?? [])],

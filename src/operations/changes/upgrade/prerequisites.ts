@@ -15,7 +15,7 @@ export function overrule(objections: readonly Objection[], options: Acceptance):
   const open = objections.filter(({ risk }) => risk === undefined || !accepts(options, risk));
   if (open.length === 0) return objections.map(({ why }) => why);
   const flags = open.flatMap(({ risk }) => (risk === undefined ? [] : flagFor(risk)));
-  const override = flags.length < open.length ? '' : `. To upgrade anyway, pass ${[...new Set(flags)].join(' ')}`;
+  const override = flags.length < open.length ? '' : `. To go ahead anyway, pass ${[...new Set(flags)].join(' ')}`;
   return refuse(open.map(({ why }) => why).join('. Also, ') + override);
 }
 

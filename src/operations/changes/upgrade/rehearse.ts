@@ -6,10 +6,12 @@ import type { KubeObject } from '../../../schema/object.ts';
 import { backup } from '../../backup/backup.ts';
 import { manifestsFor } from '../../backup/manifests.ts';
 import { Execution } from '../../backup/restore/execution.ts';
-import { planOf, requestOf } from '../../backup/restore/plan.ts';
+import { type Plan, planOf, requestOf } from '../../backup/restore/plan.ts';
+import type { RestoreResult } from '../../backup/restore/result.ts';
 import type { DatabaseRun, Run as Restore } from '../../backup/restore/run.ts';
 import { restoredMember } from '../../backup/restore/start.ts';
 import type { Step as RestoreStep } from '../../backup/restore/steps.ts';
+import type { BackupStore } from '../../backup/stores/store.ts';
 import { type Context, failedTo, OperationError, type Progress } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';
 import { backupMethodOf } from '../../databases/backup-methods.ts';
@@ -19,10 +21,13 @@ import { findLeader } from '../../workload/leader.ts';
 import { typed } from '../../workload/objects.ts';
 import { permissions } from '../../workload/permissions.ts';
 import type { Member } from '../../workload/transfer/member.ts';
+import { resourceOf, type WorkloadKind } from '../../workload/workload.ts';
 import type { Run, Step, Work } from '../change.ts';
 import type { View } from '../gate/view.ts';
 import { finalize } from './finalize.ts';
 import type { UpgradeOptions } from './options.ts';
+
+type Safeguards = Omit<UpgradeOptions, 'image'> & { readonly kind?: WorkloadKind | undefined };
 
 interface Rehearsal {
   /** The release series that the copy must report. */
@@ -35,7 +40,7 @@ interface Rehearsal {
 }
 
 /** Reports the progress of a backup or restore as details of a single upgrade step. */
-const asDetail =
+export const asDetail =
   (context: Context) =>
   (progress: Progress): void => {
     if (progress.kind === 'warning') context.warn(progress.message);
@@ -53,21 +58,43 @@ async function finalizeCopy({ context, target }: Restore, series: string | undef
 }
 
 /** Reads the workload's Secrets from the cluster for the rehearsal copy, so that the backup need not contain them. */
-async function secretsOf({ context: { client }, options: { namespace, name } }: Run): Promise<readonly KubeObject[]> {
-  const set = await client.get<KubeObject>({ ...STATEFUL_SETS, namespace }, name);
+async function secretsOf(
+  { context: { client }, options: { namespace, name } }: Run,
+  { kind }: Safeguards,
+): Promise<readonly KubeObject[]> {
+  const set = await client.get<KubeObject>({ ...resourceOf({ kind }), namespace }, name);
   const { manifests } = await manifestsFor(client, { set, pods: [], profile: '', withSecrets: true });
   return manifests.filter(({ kind }) => kind === 'Secret');
 }
 
-async function rehearse(run: Run, options: UpgradeOptions, rehearsal: Rehearsal): Promise<void> {
-  const { series, upgraded, convert, repair } = rehearsal;
+/** Plans a restore test of the backup that this change has taken. */
+export async function planTest(run: Run, options: Safeguards): Promise<Plan> {
   const context = { ...run.context, report: asDetail(run.context) };
   const { store, keyFile, moverImage, pendingTimeoutMs } = options;
   const address = run.journal.state.backup!;
   const saved = typeof store === 'object' ? { store, name: address.replace(/.*[/:\\]/, '') } : address;
   const request = await requestOf(context, { backup: saved, test: true, keyFile, moverImage, pendingTimeoutMs });
-  const manifests = [...(await secretsOf(run)), ...request.stored.manifests];
-  const plan = await planOf(context, { ...request, stored: { ...request.stored, manifests } });
+  const manifests = [...(await secretsOf(run, options)), ...request.stored.manifests];
+  return planOf(context, { ...request, stored: { ...request.stored, manifests } });
+}
+
+export async function runTest(plan: Plan): Promise<RestoreResult> {
+  const execution = new Execution(plan);
+  await execution.advance().catch(async (error: unknown) => {
+    await execution.abort();
+    throw error;
+  });
+  const result = await execution.finish();
+  await execution.sweep();
+  const { staysStopped } = plan.run.target;
+  if (staysStopped !== undefined)
+    throw new OperationError(`the copy was not started, because ${staysStopped}. To go without, pass --no-rehearsal`);
+  return result;
+}
+
+async function rehearse(run: Run, options: UpgradeOptions, rehearsal: Rehearsal): Promise<void> {
+  const { series, upgraded, convert, repair } = rehearsal;
+  const plan = await planTest(run, options);
   const { target } = plan.run;
   const upgrade: RestoreStep = {
     name: 'upgrade',
@@ -88,34 +115,17 @@ async function rehearse(run: Run, options: UpgradeOptions, rehearsal: Rehearsal)
     },
   };
   const starting = plan.starting.flatMap((step) => (step.name === 'start' ? [upgrade, step, confirm] : step));
-  const execution = new Execution({ ...plan, starting, run: { ...plan.run, isConverted: convert !== undefined } });
-  await execution.advance().catch(async (error: unknown) => {
-    await execution.abort();
-    throw error;
-  });
-  const { evidence } = await execution.finish();
-  await execution.sweep();
-  if (target.staysStopped !== undefined)
-    throw new OperationError(
-      `the copy was not started, because ${target.staysStopped}. To go without, pass --no-rehearsal`,
-    );
-  if (evidence === 'none') context.warn('the upgraded copy started, but its contents could not be checked');
+  const { evidence } = await runTest({ ...plan, starting, run: { ...plan.run, isConverted: convert !== undefined } });
+  if (evidence === 'none') run.context.warn('the upgraded copy started, but its contents could not be checked');
 }
 
-/** Plans the backup and the rehearsal, which both run before any member is changed. */
-export function planSafeguards(
-  { set, snapshot: { profile } }: View,
-  options: UpgradeOptions,
-  rehearsal: Rehearsal,
-): Work {
-  const { namespace, name, store, keyFile, moverImage, pendingTimeoutMs } = options;
-  if (store === false) return { steps: [], risks: ['there is no backup and no rehearsal'] };
-  const unchanged = `sts/${name} was not changed`;
-  const save: Step = {
+export function backupStep(store: string | BackupStore, options: Safeguards, unchanged: string): Step {
+  const { namespace, name, kind, keyFile, moverImage, pendingTimeoutMs } = options;
+  return {
     name: 'backup',
     description: `back up to ${typeof store === 'string' ? store : store.address('')}`,
     async run({ context, journal }) {
-      const order = { namespace, name, store, keyFile, moverImage, pendingTimeoutMs };
+      const order = { namespace, name, kind, store, keyFile, moverImage, pendingTimeoutMs };
       const { path } = await backup(order, { ...context, onProgress: asDetail(context) }).catch(
         failedTo(
           context,
@@ -125,6 +135,18 @@ export function planSafeguards(
       await journal.save({ backup: path });
     },
   };
+}
+
+/** Plans the backup and the rehearsal, which both run before any member is changed. */
+export function planSafeguards(
+  { set, snapshot: { profile } }: View,
+  options: UpgradeOptions,
+  rehearsal: Rehearsal,
+): Work {
+  const { namespace, name, store } = options;
+  if (store === false) return { steps: [], risks: ['there is no backup and no rehearsal'] };
+  const unchanged = `sts/${name} was not changed`;
+  const save = backupStep(store, options, unchanged);
   const method = backupMethodOf(profile);
   const partial = method?.partial;
   if (partial !== undefined)

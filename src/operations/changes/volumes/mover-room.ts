@@ -15,7 +15,7 @@ import { type Relocation, staysPut } from './relocate.ts';
 export async function whyReaderWaits(
   run: Run,
   movers: Movers,
-  { name, pod }: Member,
+  { name, pod }: Pick<Member, 'name' | 'pod'>,
   relocation: Relocation,
 ): Promise<string | undefined> {
   const { context, options } = run;

@@ -4,11 +4,12 @@ import { compareQuantity } from '../../../base/quantity.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import type { StatefulSet } from '../../base/observed.ts';
 import { FORMER_UIDS_ANNOTATION, RESTORE_ANNOTATION } from '../../base/set-identity.ts';
+import { isClaim } from '../../policy/succession/traits.ts';
 import { isClaimOf, uidsOf } from '../../workload/claims.ts';
-import { detached, nameOf } from '../../workload/objects.ts';
+import { detached, nameOf, typed } from '../../workload/objects.ts';
 import { PROVISIONER_ANNOTATION } from '../../workload/pods/exclusive.ts';
 import type { Exchange } from '../decide.ts';
-import { type Binding, parkedName, type Swap, VOLUME_SET_LABEL, type VolumeSet } from './volume-set.ts';
+import { type Binding, type Part, parkedName, type Swap, VOLUME_SET_LABEL, type VolumeSet } from './volume-set.ts';
 
 /** Records a volume's original reclaim policy while a swap has set it to Retain. */
 export const POLICY_ANNOTATION = 'perdure.dev/reclaim-policy';
@@ -90,8 +91,12 @@ export function inheritingRetain(incoming: readonly Binding[], outgoing: readonl
   );
 }
 
+export const isClaimOfAny = (parts: readonly Part[], claim: string): boolean =>
+  parts.some(({ workload, volume }) => isClaim(volume, claim, typed(workload)));
+
 /** Whether a claim has to leave service when this volume set is put into service. */
-export const displaces = ({ bindings, templates, workload }: VolumeSet, claim: string): boolean =>
+export const displaces = ({ bindings, templates, workload, migration }: VolumeSet, claim: string): boolean =>
+  isClaimOfAny(migration?.replaces ?? [], claim) ||
   bindings.some((each) => nameOf(each.claim) === claim) ||
   templates.some((template) => isClaimOf(workload as unknown as StatefulSet, template, claim));
 
@@ -111,7 +116,7 @@ export function sortNewcomers(
     const [old, next] = [leaving, entering].map((each) => each.get(name)?.volume?.name);
     if (found.volume === undefined || [old, next].includes(found.volume.name)) continue;
     if (old === undefined) leaving.set(name, found);
-    else if (next !== undefined) strays.push(found);
+    else if (next !== undefined || incoming.migration !== undefined) strays.push(found);
   }
   return { outgoing: [...leaving.values()], strays };
 }

@@ -22,9 +22,13 @@ import { placeOf, recordReplacing, returnLosses } from '../custodian.ts';
 import { withReturning, withStates } from '../decide.ts';
 import { deleteClaim } from '../effects.ts';
 import { updateLedger } from '../ledger.ts';
+import { deleteAliases } from '../migration/aliases.ts';
+import { freeClaimNames, holdClaimNames } from '../migration/placeholders.ts';
+import { hasSameLayout, liveRivals } from '../migration/sides.ts';
+import { departureFor, startSide } from '../migration/switch.ts';
 import type { Permit } from '../permits.ts';
 import { neverServed } from '../permits.ts';
-import { parkedBindings, sortNewcomers } from './bindings.ts';
+import { isClaimOfAny, parkedBindings, sortNewcomers } from './bindings.ts';
 import { withLossesOf } from './format-1.ts';
 import { withPresentFields } from './immutable-fields.ts';
 import { checkSwappable } from './preflight.ts';
@@ -32,10 +36,12 @@ import { claimsIn, deleteRetained, restorePolicies } from './rebind.ts';
 import { saveChangedConfiguration } from './recreated.ts';
 import { checkWhole, displacedBy, isCommitted, runSwap, withoutLost } from './run-swap.ts';
 import {
+  type Binding,
   commandFor,
   createSet,
   forgetSet,
   objectsOf,
+  replacedIn,
   type Swap,
   secretOf,
   setName,
@@ -55,6 +61,13 @@ async function liveCopiesOf(context: Context, namespace: string, objects: readon
   return live.flatMap((each) => (each === null ? [] : detached(each)));
 }
 
+/** The names of the claims, except those of a migration's replica sets, whose pods it stops too. */
+const primaryClaims = ({ migration }: VolumeSet, bindings: readonly Binding[]): readonly string[] =>
+  bindings
+    .filter(({ volume }) => migration === undefined || volume !== undefined)
+    .map(({ claim }) => nameOf(claim))
+    .filter((name) => !isClaimOfAny(migration?.replaces.slice(1) ?? [], name));
+
 /**
  * Records the volumes that `incoming` will replace, as the outgoing volume set. `objects` lists the API objects that
  * the swap will overwrite. Their current versions are saved in the record too.
@@ -65,27 +78,25 @@ export async function recordOutgoing(
   { objects, ...details }: Pick<VolumeSet, 'id' | 'reason' | 'objects' | 'memoryCopy' | 'staleReplicas'>,
   isLeftOver?: (pod: KubeObject) => boolean,
 ): Promise<VolumeSet> {
-  const { namespace, templates, workload } = incoming;
+  const { namespace, templates } = incoming;
+  const workload = replacedIn(incoming);
   const current = await liveVersionOf(context, namespace, workload);
   const bindings = await displacedBy(context, incoming);
-  await checkSwappable(
-    context,
-    namespace,
-    current,
-    bindings.map(({ claim }) => nameOf(claim)),
-    isLeftOver,
-  );
-  await recordReplacing(context, incoming, volumeNames({ bindings }), { areReplicas: incoming.primary !== undefined });
+  await checkSwappable(context, namespace, current, primaryClaims(incoming, bindings), isLeftOver);
+  await recordReplacing(context, { namespace, workload }, volumeNames({ bindings }), {
+    areReplicas: incoming.primary !== undefined,
+  });
+  const saved = { bindings, objects: await liveCopiesOf(context, namespace, objects) };
   const outgoing = {
     namespace,
     createdAt: rfc3339Micro(context.clock.now()),
     ...details,
     templates,
-    bindings,
     workload: detached(current ?? workload),
     workloadUid: current?.metadata.uid,
     replacedBy: incoming.id,
-    objects: await liveCopiesOf(context, namespace, objects),
+    ...saved,
+    ...(await departureFor(context, incoming, saved)),
   };
   await createSet(context, outgoing);
   return outgoing;
@@ -103,7 +114,7 @@ async function recordAgain(
   const { namespace, workload: recorded } = outgoing;
   const current = await liveVersionOf(context, namespace, recorded);
   if (current === null || current.metadata.uid !== outgoing.workloadUid) return outgoing;
-  const claims = (await displacedBy(context, incoming)).map(({ claim }) => nameOf(claim));
+  const claims = primaryClaims(incoming, await displacedBy(context, incoming));
   await checkSwappable(context, namespace, current, claims);
   // The earlier attempt may have changed these two fields in `stopWorkload`, so keep their recorded values.
   const { replicas, persistentVolumeClaimRetentionPolicy } = recorded.spec;
@@ -136,6 +147,10 @@ export async function swapVolumes(
   await checkWhole(context, incoming);
   const { step, outgoing } = await runSwap(context, swap, workloadScope(context, swap, stop));
   if (step !== 'rebind') throw new OperationError(`a volume of ${setName(incoming)} was deleted during the swap`);
+  if (incoming.migration !== undefined) {
+    await holdClaimNames(context, outgoing);
+    await freeClaimNames(context, incoming);
+  }
   // Delete the incoming set's remaining temporary claims. They had no volume to load, so `rebind` did not touch them.
   await deleteClaims(context, incoming, incoming.isUnused ? neverServed(incoming) : undefined);
   return outgoing;
@@ -169,6 +184,12 @@ export async function releaseSet(
     ...withStates(ledger, names, undefined),
     losses: ledger.losses.filter(({ volumes }) => volumes.some((name) => !names.includes(name))),
   }));
+  if (set.migration !== undefined && !set.isUnused) {
+    await updateLedger(context, placeOf({ ...set, workload: replacedIn(set) }), (ledger) =>
+      withStates(ledger, names, undefined),
+    );
+    await deleteAliases(context, set);
+  }
   await forgetSet(context, set);
   for (const { name, reclaimPolicy } of set.bindings.flatMap(({ volume }) => volume ?? []))
     if (reclaimPolicy === 'Retain')
@@ -178,21 +199,20 @@ export async function releaseSet(
 
 const imagesOf = (workload: KubeObject) => typed(workload).spec.template.spec.containers.map(({ image }) => image);
 
-export const hasImagesOf = ({ workload }: Pick<VolumeSet, 'workload'>, live: KubeObject): boolean =>
-  deepEqual(imagesOf(live), imagesOf(workload));
+/** Whether a workload was written for these volumes, and not for the other set of their swap. */
+export const isMeantFor = ({ workload, migration }: VolumeSet, live: KubeObject): boolean =>
+  deepEqual(imagesOf(live), imagesOf(workload)) && (migration === undefined || hasSameLayout(workload, live));
 
 /**
  * Whether this volume set is still in service. That includes the case in which a swap has scaled the workload down, but
  * has not yet deleted the workload or its claims.
  */
-async function isInPlace(
-  context: Context,
-  { namespace, workload, workloadUid, bindings }: VolumeSet,
-): Promise<boolean> {
+async function isInPlace(context: Context, set: VolumeSet): Promise<boolean> {
+  const { namespace, workload, workloadUid, bindings } = set;
   const current = await liveVersionOf(context, namespace, workload);
   if (current === null || current.metadata.uid !== workloadUid || current.metadata.deletionTimestamp) return false;
   // Another image may have been applied for the other volumes, and may not be able to read these.
-  if (!hasImagesOf({ workload }, current)) return false;
+  if (!isMeantFor(set, current) || (await liveRivals(context, set)).length > 0) return false;
   const claims = (await claimsIn(context, namespace)).filter(({ metadata }) => !metadata.deletionTimestamp);
   return bindings.every(({ volume }) => !volume || claims.some(({ spec }) => spec.volumeName === volume.name));
 }
@@ -207,6 +227,7 @@ async function scaleBack(context: Context, { outgoing, incoming }: Swap): Promis
     spec: { replicas, persistentVolumeClaimRetentionPolicy },
   });
   await restoreManagers(context, namespace, workload);
+  if (incoming.migration !== undefined) await startSide(context, { outgoing, incoming });
   await restorePolicies(context, namespace, [...incoming.bindings, ...parkedBindings(outgoing)]);
 }
 
@@ -215,7 +236,8 @@ async function scaleBack(context: Context, { outgoing, incoming }: Swap): Promis
  * even if no workload exists now: another client may have recreated the workload, and deleted it again.
  */
 async function mayHaveServed(context: Context, swap: Swap): Promise<boolean> {
-  const { namespace, workload } = swap.incoming;
+  const { namespace, workload } = swap.outgoing;
+  if (swap.outgoing.migration?.own.length === 0) return false;
   if ((await liveVersionOf(context, namespace, workload)) !== null) return true;
   return isCommitted(context, { bindings: sortNewcomers(swap, await displacedBy(context, swap.incoming)).outgoing });
 }
@@ -278,16 +300,19 @@ export async function useSet(
     outgoing = await swapVolumes(context, { outgoing, incoming }, { isUndo: isUndo && unfinished === undefined });
     const adapted = withPresentFields(typed(workload), typed(keepsFields ? outgoing.workload : workload));
     const started = starts ? [adapted] : [];
-    for (const each of [...objects, ...(incoming.leaderRecords ?? []), ...started])
-      await putObject(context, namespace, each).catch(
-        failedTo(
-          context,
-          `${nameOf(workload)} may be down until "${commandFor('use', incoming)}" succeeds. ${each.kind} ${nameOf(each)} could not be put back`,
-        ),
-      );
+    const mayBeDown = `${nameOf(workload)} may be down until "${commandFor('use', incoming)}" succeeds`;
+    if (incoming.migration !== undefined)
+      await startSide(context, { outgoing, incoming }).catch(failedTo(context, mayBeDown));
+    else
+      for (const each of [...objects, ...(incoming.leaderRecords ?? []), ...started])
+        await putObject(context, namespace, each).catch(
+          failedTo(context, `${mayBeDown}. ${each.kind} ${nameOf(each)} could not be put back`),
+        );
     await returnLosses(context, incoming);
   }
   await forgetSet(context, incoming);
+  if (outgoing.migration?.external && volumeNames(outgoing).length === 0)
+    return void (await forgetSet(context, outgoing));
   if (!outgoing.isUnused) return outgoing;
   await releaseSet(context, outgoing, neverServed(outgoing));
   return undefined;

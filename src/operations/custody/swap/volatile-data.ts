@@ -49,7 +49,9 @@ async function whyNotOnClaims(
   return outside && `${name} keeps data in ${outside.path}, which is not on a claim`;
 }
 
-async function findVolatileData(context: Context, kept: VolumeSet): Promise<string | undefined> {
+type Kept = Pick<VolumeSet, 'namespace' | 'workload' | 'workloadUid'>;
+
+async function findVolatileData(context: Context, kept: Kept): Promise<string | undefined> {
   const current = await liveVersionOf(context, kept.namespace, kept.workload);
   // If the workload still runs on the kept volumes, it will not be stopped, so no data is at risk.
   if (current === null || current.metadata.uid === kept.workloadUid) return undefined;
@@ -76,7 +78,7 @@ async function findVolatileData(context: Context, kept: VolumeSet): Promise<stri
 }
 
 /** Returns a reason if stopping the workload, to put `kept` into service, could lose data. */
-export const whyStopMayLoseData = (context: Context, kept: VolumeSet): Promise<string | undefined> =>
+export const whyStopMayLoseData = (context: Context, kept: Kept): Promise<string | undefined> =>
   findVolatileData(context, kept).catch(({ message }: Error) => {
     context.signal.throwIfAborted();
     return `it is not known where the database keeps its data (${message})`;

@@ -6,6 +6,7 @@ import { parsedObject } from '../../../base/json.ts';
 import { CONFIG_MAPS, SECRETS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, OperationError } from '../../base/context.ts';
+import type { Connection } from '../../base/data-policy.ts';
 import type { KnownData } from '../../base/member-facts.ts';
 import type { ConfigMap, Secret } from '../../base/observed.ts';
 import { nameOf } from '../../workload/objects.ts';
@@ -19,6 +20,24 @@ export interface Binding {
   readonly claim: KubeObject;
   /** If absent, the claim starts empty. */
   readonly volume?: { readonly name: string; readonly reclaimPolicy: string } | undefined;
+}
+
+/** One workload of a database, and the name of its volume with the data. */
+export interface Part {
+  readonly workload: KubeObject;
+  readonly volume: string;
+}
+
+/** What changes besides the volumes if a set is on the other side of a migration. Each list begins with the primary. */
+export interface Migration {
+  /** The workloads that run on this set. Empty if it stands for an external server. */
+  readonly own: readonly Part[];
+  /** The workloads that leave service when this set enters it. Empty if an external server has the data. */
+  readonly replaces: readonly Part[];
+  /** The Service of an external server, which is one that something else manages, and that server's profile. */
+  readonly external?: { readonly service: string; readonly profile: string } | undefined;
+  /** The DataPolicy's `connection` for this set's workloads. */
+  readonly connection?: Connection | undefined;
 }
 
 /**
@@ -76,7 +95,12 @@ export interface VolumeSet {
   readonly staleReplicas?: { readonly leader: string; readonly backup: string } | undefined;
   /** The `id` of the volume set that replaces this set. While both records exist, the swap is unfinished. */
   readonly replacedBy?: string;
+  readonly migration?: Migration | undefined;
 }
+
+/** The workload that has the database while this set is out of service. */
+export const replacedIn = ({ workload, migration }: VolumeSet): KubeObject =>
+  migration?.replaces[0]?.workload ?? workload;
 
 type Named = Pick<VolumeSet, 'id' | 'workload'>;
 
@@ -180,7 +204,7 @@ export interface Swap {
 }
 
 export function unfinishedSwap(sets: readonly VolumeSet[], workload: string): Swap | undefined {
-  const own = sets.filter((each) => nameOf(each.workload) === workload);
+  const own = sets.filter((each) => [each.workload, replacedIn(each)].map(nameOf).includes(workload));
   return own.flatMap((outgoing) =>
     own.filter(({ id }) => id === outgoing.replacedBy).map((incoming) => ({ outgoing, incoming })),
   )[0];

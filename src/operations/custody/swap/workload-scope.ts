@@ -10,6 +10,7 @@ import { detached, liveVersionOf, nameOf, typed } from '../../workload/objects.t
 import { podsIn } from '../../workload/pods/claims.ts';
 import { until } from '../../workload/pods/wait.ts';
 import { deleteObject } from '../effects.ts';
+import { keyOfObject } from '../migration/belongings.ts';
 import { underLock } from '../permits.ts';
 import { parkedBindings } from './bindings.ts';
 import { saveIfRecreated } from './recreated.ts';
@@ -39,10 +40,20 @@ export function workloadScope(context: Context, swap: Swap, { isWanted = false, 
     await saveIfRecreated(context, swap, current);
     return stopWorkload(context, namespace, current, { isUndo });
   };
+  // The other workloads of a migration: replica sets first, then a primary that has another name.
+  const deleteOthers = async (): Promise<void> => {
+    const { own = [], replaces = [] } = swap.incoming.migration ?? {};
+    for (const { workload: each } of [...replaces, ...own].reverse()) {
+      const live = keyOfObject(each) === keyOfObject(workload) ? null : await liveVersionOf(context, namespace, each);
+      if (live !== null)
+        await deleteStopped(context, namespace, await stopWorkload(context, namespace, live, { isUndo }));
+    }
+  };
   return {
     isCopy: false,
     pods: async () => (hasStopped ? 'stopped' : isWanted ? 'wanted' : 'unwanted'),
     async stop(latest) {
+      await deleteOthers();
       const stopped = await stopCurrent();
       await untilUnused(context, latest);
       const records = await leaderRecords(context, { namespace, ...(await workloadOf(context, typed(workload))) });
@@ -54,6 +65,7 @@ export function workloadScope(context: Context, swap: Swap, { isWanted = false, 
     },
     // The pods of a workload that another client has recreated would hold the claims.
     async freeClaims() {
+      if (hasStopped) await deleteOthers();
       const stopped = hasStopped ? await stopCurrent() : null;
       if (stopped !== null) await deleteStopped(context, namespace, stopped);
     },

@@ -38,7 +38,7 @@ import unreplayable from './unreplayable.sh?raw' with { type: 'text' };
 import verifyFiles from './verify-files.sh?raw' with { type: 'text' };
 
 /** Builds a command that runs in the container of the running server. */
-const inServer = (scripts: readonly string[], ...args: readonly string[]): readonly string[] =>
+export const inServer = (scripts: readonly string[], ...args: readonly string[]): readonly string[] =>
   shell(['set -e', ROWS, ...LOGIN, source, programs, ...scripts], ...args);
 
 /** SQL that sets psql's variable `schemas`, the search path for the functions of indexes. */

@@ -25,6 +25,11 @@ login() {
   [ "${PERDURE_TLS:-}" != true ] || export PGSSLMODE=require
   [ -z "${PERDURE_TLS_CA:-}" ] || [ -n "${PERDURE_TLS_INSECURE:-}" ] || export PGSSLMODE=verify-ca PGSSLROOTCERT="$PERDURE_TLS_CA"
   [ -z "${PERDURE_TLS_CERT:-}" ] || export PGSSLCERT="$PERDURE_TLS_CERT" PGSSLKEY="${PERDURE_TLS_KEY:-}"
+  # After a migration, the image's variable may name an ordinary account. This file then names the superuser.
+  if [ -z "${PERDURE_USERNAME:-}$admin" ] && [ -r "${lock%/*}/perdure-superuser" ]; then
+    host=$socket
+    if attempt "$(cat "${lock%/*}/perdure-superuser")" "$secret"; then return 0; fi
+  fi
   for host in "$socket" "$address"; do
     if { [ -n "$admin" ] && attempt postgres "$admin"; } || attempt "$user" "${secret:-$given}" || attempt "$user" "$given"; then
       return 0

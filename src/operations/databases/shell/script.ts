@@ -1,5 +1,6 @@
 import certificate from './certificate.sh?raw' with { type: 'text' };
 import credentials from './credentials.sh?raw' with { type: 'text' };
+import entries from './entries.sh?raw' with { type: 'text' };
 import java from './java.sh?raw' with { type: 'text' };
 import locations from './locations.sh?raw' with { type: 'text' };
 import watchdog from './watchdog.sh?raw' with { type: 'text' };
@@ -12,6 +13,8 @@ export const CERTIFICATE: string = certificate;
 export const JAVA: string = java;
 /** Shell code for backup scripts. It defines the functions `row`, `location` and `skip`. */
 export const ROWS: string = locations;
+/** Shell code for migrations. It defines `each_entry` and `flush`. */
+export const ENTRIES: string = entries;
 /** Shell code that ends a backup before it harms its source. It defines `watch_process` and `watch_output`. */
 export const WATCHDOG: string = watchdog;
 
@@ -26,6 +29,11 @@ export const singleQuoted = (text: string): string => `'${text.replaceAll("'", `
 
 /** A line of shell that sets a variable to a text, such as a query. */
 export const assign = (name: string, text: string): string => `${name}=${singleQuoted(text)}`;
+
+export const assignAll = (texts: Readonly<Record<string, string>>): string =>
+  Object.entries(texts)
+    .map(([name, text]) => assign(name, text))
+    .join('\n');
 
 /**
  * Wraps a script so that killing it cannot harm the database.

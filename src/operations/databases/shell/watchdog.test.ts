@@ -3,8 +3,8 @@ import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import etcdSave from '../etcd/save.sh?raw';
-import redisHarm from '../redis/harm.sh?raw';
+import etcdSave from '../etcd/save.sh?raw' with { type: 'text' };
+import redisHarm from '../redis/harm.sh?raw' with { type: 'text' };
 import { compact, WATCHDOG } from './script.ts';
 
 const SHELLS = [['/bin/sh'], ['/bin/bash', '--posix'], ['/bin/busybox', 'sh']].filter(([path]) => existsSync(path));

@@ -32,7 +32,7 @@ export interface Predecessor {
   readonly findsOwnClaim: boolean;
 }
 
-const REPLICA = /(^|-)(read(er|only)?|ro|replica|secondary|slave|standby|follower)s?(-?\d+)?$/;
+export const REPLICA = /(^|-)(read(er|only)?|ro|replica|secondary|slave|standby|follower)s?(-?\d+)?$/;
 
 const mountsClaim = (set: StatefulSet, { volumeMounts = [] }: Container, claim: string): boolean =>
   volumeMounts.some(({ name }) => isClaim(name, claim, set));

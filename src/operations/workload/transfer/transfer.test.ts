@@ -8,7 +8,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { localExec } from '../../../../tests/rig/local-exec.ts';
 import { contextOf } from '../../base/context.ts';
 import { shell } from '../../databases/shell/script.ts';
-import measure from './measure.sh?raw';
+import measure from './measure.sh?raw' with { type: 'text' };
 import { CommandFailed, transfer } from './transfer.ts';
 
 const sha256 = (bytes: Buffer) => createHash('sha256').update(bytes).digest('hex');

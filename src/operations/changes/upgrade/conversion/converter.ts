@@ -14,7 +14,7 @@ import { admitted, admittedWithin } from '../../../workload/pods/admit.ts';
 import { helperPod, type Resources } from '../../../workload/pods/helper-pod.ts';
 import { bySize } from '../../../workload/pods/sizes.ts';
 import { untilPod } from '../../../workload/pods/wait.ts';
-import { helperAt } from '../../../workload/transfer/member.ts';
+import { helperAt, type Member } from '../../../workload/transfer/member.ts';
 import { selectorOf } from '../../volumes/placement.ts';
 import { IDLE } from '../sort-order.ts';
 
@@ -40,6 +40,11 @@ export interface Conversion extends Pick<Converter, 'product' | 'tool'> {
   readonly patienceMs: number;
 }
 
+/** What the pod needs, for an upgrade or a migration. */
+type ConverterPod = Pick<Conversion, 'profile' | 'image' | 'volumes' | 'resources' | 'patienceMs'> & {
+  readonly recipe: Pick<Recipe, 'serveOld'>;
+};
+
 interface Place {
   readonly set: StatefulSet;
   readonly node?: string | undefined;
@@ -47,7 +52,7 @@ interface Place {
 }
 
 function podFor(
-  { profile, image, recipe, volumes, resources }: Conversion,
+  { profile, image, recipe, volumes, resources }: ConverterPod,
   { set, node, claimOf }: Place,
   requests: object,
 ): KubeObject {
@@ -84,7 +89,7 @@ function podFor(
 const fullSized = (conversion: Conversion, place: Place): readonly KubeObject[] =>
   [REQUESTS, conversion.resources.requests].map((requests) => podFor(conversion, place, requests));
 
-const anySized = (conversion: Conversion, place: Place): readonly KubeObject[] => [
+const anySized = (conversion: ConverterPod, place: Place): readonly KubeObject[] => [
   podFor(conversion, place, REQUESTS),
   ...bySize(podFor(conversion, place, conversion.resources.requests)),
 ];
@@ -129,14 +134,14 @@ export async function tryConverter(
  * Starts the largest converter pod that is admitted. `isUrgent` means that the database is down.
  * @throws OperationError
  */
-export async function startConverter(
+export async function startConverterPod(
   run: Recorded,
-  conversion: Conversion,
+  conversion: ConverterPod,
   place: Place,
   { isUrgent = false } = {},
-): Promise<RunningConverter> {
+): Promise<{ readonly old: Member; readonly new: Member; stop(): Promise<void> }> {
   const { context } = run;
-  const { image, to, product, tool, recipe, patienceMs } = conversion;
+  const { patienceMs } = conversion;
   const pod = await admittedWithin(context, place.set, anySized(conversion, place), patienceMs, isUrgent);
   const [namespace, name] = [place.set.metadata.namespace ?? '', nameOf(pod)];
   const pods = { ...PODS, namespace };
@@ -149,15 +154,23 @@ export async function startConverter(
     patienceMs,
     holds: ({ status }) => status.containerStatuses?.every(({ state }) => state?.running !== undefined) ?? false,
   });
-  const container = helperAt(context, { namespace, pod: name, container: 'new' }, async (command) => ({
-    command,
-    secrets: {},
-  }));
+  const inside = (container: string): Member =>
+    helperAt(context, { namespace, pod: name, container }, async (command) => ({ command, secrets: {} }));
+  return { old: inside('old'), new: inside('new'), stop: () => removeHelper(run, namespace, name) };
+}
+
+/** Also checks the new image's version. */
+export async function startConverter(
+  run: Recorded,
+  conversion: Conversion,
+  place: Place,
+  urgency = {},
+): Promise<RunningConverter> {
+  const { context } = run;
+  const { image, to, product, tool, recipe } = conversion;
+  const { new: container, stop } = await startConverterPod(run, conversion, place, urgency);
   const version = /\d\S*/.exec(await container.text(recipe.printVersion))?.[0] ?? '0';
   if (compare(version, to) !== 0) throw new OperationError(`${image} has ${product} ${version}, not ${to}`);
-  const stop = async (): Promise<void> => {
-    await removeHelper(run, pods.namespace, name);
-  };
   const convert: RunningConverter['convert'] = async () => {
     context.report({ kind: 'waiting', reason: `running ${tool}` });
     const { identity, warning } = recipe.outcomeOf(await container.text(recipe.convert));

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import described from '../testing/features.txt?raw';
+import described from '../testing/features.txt?raw' with { type: 'text' };
 import { featuresToRaise } from './features.ts';
 
 const mapping = (kraft: number) => `metadata.version=27 (4.1)

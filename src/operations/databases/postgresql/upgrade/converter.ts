@@ -1,7 +1,7 @@
 // Converts a data directory to a new major version with pg_upgrade.
 
 import type { ConversionSource, Converter, Recipe } from '../../converter.ts';
-import { assign, compact, shell } from '../../shell/script.ts';
+import { assignAll, compact, shell } from '../../shell/script.ts';
 import { SCHEMAS_SQL } from '../backup.ts';
 import { CONVENTIONS } from '../images.ts';
 import { CLONES_PRIMARY } from '../index.ts';
@@ -23,8 +23,16 @@ const TABLES_SQL = `select current_database(), nspname, relname, pg_relation_siz
   from pg_class c join pg_namespace n on n.oid = relnamespace
   where relkind in ('r', 'm') and relpersistence <> 't' and nspname not in ('pg_catalog', 'information_schema') order by 2, 3`;
 
+/** The scripts that follow user.sh. convert.sh lists their arguments. */
+export const CONVERSION: readonly string[] = [
+  CONVENTIONS,
+  assignAll({ CALL, TABLES_SQL, INITDB_SQL, REINDEX_SQL, ANALYZE_SQL }),
+  CONVERT,
+];
+export const servingOld = (major: string): readonly string[] => ['sh', '-c', compact(USER + SERVE), 'sh', major];
+
 /** The answer to server.sql. */
-interface Server extends LogicalState {
+export interface Server extends LogicalState {
   readonly superuser: string;
   /** Lines of postgresql.conf. */
   readonly settings: string;
@@ -63,16 +71,13 @@ async function inspect(source: ConversionSource): Promise<Recipe> {
   const { primary, files, from, to, image, replicas, dataPath, isFromChart } = source;
   const server = (await primary.json(psql(SERVER_SQL))) as Server;
   const layout = layoutOf(files, { from, to, pgdata: dataPath, isFromChart });
-  const texts = Object.entries({ CALL, TABLES_SQL, INITDB_SQL, REINDEX_SQL, ANALYZE_SQL }).map(([variable, text]) =>
-    assign(variable, text),
-  );
   return {
     objections: [...logicalObjections(server, from), ...(await objectsInTheWay(source))],
     risks: risksOf(layout, server, replicas),
-    serveOld: ['sh', '-c', compact(USER + SERVE), 'sh', from],
+    serveOld: servingOld(from),
     printVersion: shell([USER, 'pg_upgrade --version'], to),
     convert: shell(
-      ['set -e', USER, CONVENTIONS, ...texts, CONVERT],
+      ['set -e', USER, ...CONVERSION],
       to,
       layout.before.data,
       layout.final,

@@ -14,7 +14,10 @@ export const SKIPPED_SQL = `select format('%I.%I.%I', current_database(), nspnam
   from pg_class c join pg_namespace n on n.oid = relnamespace
   where c.oid < 16384 and relkind in ('r', 'm', 'i') and nspname !~ '^pg_' and nspname <> 'information_schema' order by 1;`;
 
-export async function objectsInTheWay({ primary, to }: ConversionSource): Promise<readonly Objection[]> {
+export async function objectsInTheWay({
+  primary,
+  to,
+}: Pick<ConversionSource, 'primary' | 'to'>): Promise<readonly Objection[]> {
   const rowsOf = async (script: string): Promise<readonly string[]> => [
     ...new Set((await primary.text(inEachDatabase(script))).split('\n').filter(Boolean)),
   ];

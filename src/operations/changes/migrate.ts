@@ -1,0 +1,256 @@
+// `perdure migrate`: moves a database to other manifests, or into a server that something else manages.
+
+import type { StatefulSet } from '../../api/generated/types/apps.ts';
+import { deepEqual } from '../../base/json.ts';
+import { DEPLOYMENTS, NAMESPACES, PODS, SECRETS, SERVICES, STATEFUL_SETS } from '../../client/resources.ts';
+import { commandLine } from '../base/commands.ts';
+import {
+  type Context,
+  contextOf,
+  failedTo,
+  type OperationContext,
+  OperationError,
+  type PlannedStep,
+  transfersOf,
+} from '../base/context.ts';
+import { nullIfMissing } from '../base/reads.ts';
+import { requestedBytes, suggestJob } from '../base/running-job.ts';
+import { abandonedJournal, checkNoRival, type FoundJournal } from '../custody/journal.ts';
+import { checkNotMigrated, hasSameLayout, latestMigration, successorText } from '../custody/migration/sides.ts';
+import { whyNoRecordsFit } from '../custody/quota.ts';
+import { accepting } from '../custody/risks.ts';
+import { confirmServing } from '../custody/swap/confirm.ts';
+import { missingPermission } from '../custody/swap/preflight.ts';
+import { setName, setsIn, type VolumeSet, volumesCommand } from '../custody/swap/volume-set.ts';
+import { nameOf } from '../workload/objects.ts';
+import { deniedAmong, permissions } from '../workload/permissions.ts';
+import { isDeployment, resourceOf } from '../workload/workload.ts';
+import { type ChangeState, type Run, refuse } from './change.ts';
+import { confirmArrival } from './migrate/arrival.ts';
+import { type Difference, differencesOf } from './migrate/compare.ts';
+import { newParts } from './migrate/destination.ts';
+import { newRun, whileLocked } from './migrate/lock.ts';
+import type { Method, MigrateOptions, MigrateResult, MigrationRun } from './migrate/options.ts';
+import { type Rehearsal, rehearse } from './migrate/rehearse.ts';
+import { checkSource, readSource, type Source } from './migrate/source.ts';
+import { toManifests } from './migrate/to-manifests.ts';
+import { toServer } from './migrate/to-server.ts';
+import { confirm, keyOf, recovery, runOf } from './run.ts';
+import { settle } from './settle.ts';
+import { backupStep } from './upgrade/rehearse.ts';
+
+const OPERATION = 'migrate';
+const CHECK: PlannedStep = { name: 'check', description: 'check that the new database serves' };
+const REHEARSE: PlannedStep = {
+  name: 'rehearse',
+  description: 'restore the backup in a temporary namespace, migrate that copy, and compare all its data',
+};
+const RISKS = [
+  'all members stop together, whatever their disruption budget',
+  'nothing may apply the old manifests again. Suspend automatic syncs, and apply the new ones afterwards',
+  'the old volumes are kept. Going back to them leaves out all later writes',
+];
+
+const subjectOf = ({ kind, name }: MigrateOptions): string => `${isDeployment({ kind }) ? 'deploy' : 'sts'}/${name}`;
+const serviceOf = ({ to = '' }: MigrateOptions): string | undefined => /^(?:svc|service)\/(.+)/.exec(to)?.[1];
+
+const announce = ({ context }: Run, { name, description }: PlannedStep): void =>
+  context.report({ kind: 'step', step: name, description });
+
+const emptyResult = ({ context, options }: MigrationRun): MigrateResult => ({
+  ...{
+    operation: OPERATION,
+    namespace: options.namespace,
+    name: options.name,
+    ...(options.kind && { kind: options.kind }),
+  },
+  ...{ steps: [], downtime: 'none', profile: null, risks: [] },
+  ...{ done: false, keptVolumes: [], restarts: [], differences: [], warnings: context.warnings },
+});
+
+/** The volumes that this workload has left behind in its latest migration. */
+async function keptBy({ context, options: { namespace, name } }: Run): Promise<VolumeSet | undefined> {
+  const kept = latestMigration(await setsIn(context, namespace), name);
+  return kept && nameOf(kept.workload) === name ? kept : undefined;
+}
+
+async function conclude(run: MigrationRun, kept: VolumeSet): Promise<MigrateResult> {
+  const { dryRun = false } = run.options;
+  if (!dryRun) {
+    announce(run, CHECK);
+    await confirmArrival(run, kept);
+  }
+  return {
+    ...emptyResult(run),
+    steps: [CHECK],
+    done: !dryRun,
+    to: successorText(kept),
+    keptVolumes: [setName(kept)],
+    backup: run.journal.state.backup,
+  };
+}
+
+/** Runs `work` under the lock, and names the way back if it fails once clients may have written to the new server. */
+const withWayBack = <T>(run: MigrationRun, work: () => Promise<T>, abandoned?: FoundJournal<ChangeState>): Promise<T> =>
+  whileLocked(run, work, abandoned).catch((error: unknown) => {
+    const [kept] = run.journal.state.keptVolumes ?? [];
+    if (kept !== undefined)
+      run.context.warn(
+        `the new server stays in service, since clients may have written to it. To go back without those writes: ${volumesCommand('use', kept, run.options.namespace)}`,
+      );
+    throw error;
+  });
+
+/** Finishes or undoes an interrupted migration. Returns undefined if the source serves again. */
+async function resume(
+  context: Context,
+  options: MigrateOptions,
+  abandoned: FoundJournal<ChangeState>,
+): Promise<MigrateResult | undefined> {
+  const { state } = abandoned;
+  if (!state.command.startsWith(`perdure ${OPERATION} `))
+    refuse(`"${state.command}" has not finished. Run it again first`);
+  const run = runOf(context, options, state);
+  const plan: MigrateResult = {
+    ...emptyResult(run),
+    steps: [recovery(state)],
+    downtime: state.cutOver ? 'all' : 'none',
+  };
+  if (options.dryRun) return plan;
+  await confirm(options, plan);
+  const finish = async (): Promise<MigrateResult | undefined> => {
+    announce(run, recovery(state));
+    await settle(run);
+    const kept = run.journal.state.keptVolumes?.length ? await keptBy(run) : undefined;
+    return kept && conclude(run, kept);
+  };
+  const result = await withWayBack(run, finish, abandoned);
+  const set = result === undefined && state.cutOver ? await liveSource(run) : null;
+  if (set !== null) await confirmServing(context, set);
+  return result;
+}
+
+const liveSource = ({ context, options }: MigrationRun): Promise<StatefulSet | null> =>
+  context.client
+    .get<StatefulSet>({ ...resourceOf(options), namespace: options.namespace }, options.name)
+    .catch(nullIfMissing);
+
+async function checkPermissions({ context, options }: MigrationRun, rehearses: boolean): Promise<void> {
+  const { namespace } = options;
+  const written = [STATEFUL_SETS, DEPLOYMENTS, SERVICES, SECRETS, PODS].flatMap((each) =>
+    permissions({ ...each, namespace }, 'get', 'create', 'update', 'patch', 'delete'),
+  );
+  const why =
+    (await missingPermission(context, namespace)) ??
+    (await deniedAmong(context, [...written, ...(rehearses ? permissions(NAMESPACES, 'create', 'delete') : [])])) ??
+    (await whyNoRecordsFit(context, options, 3));
+  if (why !== undefined) refuse(why);
+}
+
+const rehearses = ({ store, rehearsal }: MigrateOptions): boolean => store !== false && rehearsal !== false;
+
+const findingsOf = ({ pauseSeconds, notes, differences }: Rehearsal): readonly string[] => [
+  `expect a pause of about ${pauseSeconds} s, as in the rehearsal`,
+  ...notes,
+  ...differences.map(differenceText),
+];
+
+const differenceText = ({ setting, from, to }: Difference): string => `${setting} changes from "${from}" to "${to}"`;
+
+async function carryOut(run: MigrationRun, source: Source, method: Method): Promise<MigrateResult> {
+  const { context, options, journal } = run;
+  const unchanged = `${subjectOf(options)} was not changed`;
+  const save = options.store === false ? undefined : backupStep(options.store, options, unchanged);
+  const cutOver = { name: 'cut-over', description: method.step };
+  const plan: MigrateResult = {
+    ...emptyResult(run),
+    ...{ to: method.to, profile: source.profile.name, downtime: 'all' },
+    steps: [
+      ...(save ? [{ name: save.name, description: save.description }] : []),
+      ...(rehearses(options) ? [REHEARSE] : []),
+      cutOver,
+      CHECK,
+    ],
+    risks: [
+      ...(rehearses(options)
+        ? []
+        : [
+            `there is no ${save ? 'rehearsal' : 'backup and no rehearsal'}, so the pause and the changes of settings are not known`,
+          ]),
+      ...[...source.description.note, ...method.risks, ...RISKS],
+      ...suggestJob(context, requestedBytes([source.claim])),
+    ],
+  };
+  if (options.dryRun) return plan;
+  return withWayBack(run, async () => {
+    if (save !== undefined) announce(run, save);
+    await save?.run(run);
+    if (rehearses(options)) announce(run, REHEARSE);
+    const rehearsal = rehearses(options)
+      ? await rehearse(run, source, method).catch(failedTo(context, `${unchanged}, because the rehearsal failed`))
+      : undefined;
+    const rest: MigrateResult = {
+      ...{ ...plan, steps: [cutOver, CHECK], backup: journal.state.backup },
+      ...(rehearsal && {
+        risks: [...new Set([...findingsOf(rehearsal), ...plan.risks])],
+        expectedPauseSeconds: rehearsal.pauseSeconds,
+        differences: rehearsal.differences,
+      }),
+    };
+    if (options.rehearseOnly) return rest;
+    await confirm(options, rest);
+    announce(run, cutOver);
+    const { pauseSeconds, description, notes } = await method.run(run);
+    const { keptVolumes } = await conclude(run, (await keptBy(run))!);
+    const differences = differencesOf(source.description.setting, description.setting);
+    // The terminal of a Job has seen no findings.
+    for (const note of [...notes, ...differences.map(differenceText)])
+      if (context.job || !rest.risks.includes(note)) context.warn(note);
+    return { ...rest, ...transfersOf(context), steps: plan.steps, done: true, keptVolumes, pauseSeconds, differences };
+  });
+}
+
+/**
+ * Backs a database up, rehearses its migration on a copy, and then migrates it. After an interruption, repeat the call.
+ * @throws OperationError
+ */
+export async function migrate(options: MigrateOptions, given: OperationContext): Promise<MigrateResult> {
+  const { namespace, manifests, to, moverImage, direct, transfer = direct ? 'direct' : undefined } = options;
+  const context = accepting(contextOf(given, { transfer, moverImage }), options);
+  const service = serviceOf(options);
+  if ((service === undefined) === (manifests === undefined))
+    throw new OperationError('pass either the new manifests with -f, or a running server with --to svc/NAME');
+  if (options.rehearseOnly && !rehearses(options))
+    throw new OperationError('--rehearse-only needs the backup and the rehearsal');
+  const abandoned = await abandonedJournal<ChangeState>(context, keyOf(options));
+  const resumed = abandoned && (await resume(context, options, abandoned));
+  if (resumed) return resumed;
+  await checkNoRival(context, keyOf(options));
+  const run = newRun(
+    context,
+    options,
+    commandLine(`${OPERATION} ${subjectOf(options)}${manifests ? ' -f FILE' : ''}`, options, { to }),
+  );
+  const [set, kept] = [await liveSource(run), await keptBy(run)];
+  if (set === null) return kept ? conclude(run, kept) : refuse(`namespace ${namespace} has no ${subjectOf(options)}`);
+  checkNotMigrated(await setsIn(context, namespace), set);
+  await checkPermissions(run, rehearses(options));
+  const source = await readSource(run, set);
+  const parts = service === undefined ? await newParts(run, source) : [];
+  if (
+    parts[0] &&
+    hasSameLayout(set, parts[0].workload) &&
+    deepEqual(set.spec.selector, parts[0].workload.spec.selector)
+  )
+    return kept
+      ? conclude(run, kept)
+      : refuse(
+          `the new ${subjectOf(options)} keeps its data where it is, so it needs no migration. For another version, see perdure upgrade`,
+        );
+  await checkSource(run, source);
+  return carryOut(
+    run,
+    source,
+    await (service === undefined ? toManifests(run, source, parts) : toServer(run, source, service)),
+  );
+}

@@ -1,0 +1,13 @@
+# shellcheck shell=sh
+# Runs in a mover pod, around the passes of volumes/copy.sh.
+set -e
+case $1 in
+  make) mkdir "$2" ;;
+  # Lists what the volume $2 has outside the directory $3. An entrypoint's markers are empty, and do not count.
+  outside) find "$2" -path "$3" -prune -o -type d ! -readable -prune ! -name lost+found -printf '%P\n' -o -type f -size +0 -printf '%P\n' | head -n 20 ;;
+  # Gives the copy $2 to the user who has written the empty database $3. Without root, the mover is that user.
+  give)
+    [ "$(id -u)" = 0 ] || exit 0
+    owner=$(find "$3" -maxdepth 1 ! -path "$2" ! -uid 0 -printf '%U:%G\n' | tail -n 1)
+    chown -hR "${owner:-0:0}" "$2" ;;
+esac

@@ -1,0 +1,95 @@
+// Copies the source's data directory to a directory of the new volume. Without root, each side needs a mover that runs as
+// its own user.
+
+import { posix } from 'node:path';
+import type { StatefulSet } from '../../../api/generated/types/apps.ts';
+import { quantityValue } from '../../../base/quantity.ts';
+import type { KubeObject } from '../../../schema/object.ts';
+import { listed } from '../../base/text.ts';
+import { flagFor } from '../../custody/risks.ts';
+import { compact } from '../../databases/shell/script.ts';
+import { Movers } from '../../movers/mover.ts';
+import { VOLUMES } from '../../movers/mover-pod.ts';
+import { nameOf } from '../../workload/objects.ts';
+import { type Copy, checkRoom, copyLive, finishCopy, isWhollyRead } from '../volumes/copy.ts';
+import { withStallLimit } from '../wait.ts';
+import script from './copy.sh?raw' with { type: 'text' };
+import type { MigrationRun } from './options.ts';
+import type { Source } from './source.ts';
+
+/** The copy's directory. It is at the top of the new server's mount, so that renaming puts its files in place. */
+export const COPY = '.perdure-copy';
+
+interface Ends {
+  readonly source: Source;
+  /** The new workload, and its staged claim on `node`. */
+  readonly set: StatefulSet;
+  readonly claim: KubeObject;
+  readonly node: string | undefined;
+  /** The directories of the copy and of the empty database, within that claim. */
+  readonly path: string;
+  readonly dataPath: string;
+  /** The source can be read only once it has stopped. */
+  readonly isOffline: boolean;
+}
+
+export interface DirectoryCopy {
+  /** Copies the rest once the source has stopped, and stops the movers. `isWhole` is false if other files stay behind. */
+  finish(): Promise<{ readonly digest: string; readonly isWhole: boolean }>;
+}
+
+const call = (...args: readonly string[]): readonly string[] => ['sh', '-c', compact(script), 'sh', ...args];
+
+/** Copies while the source serves, and then calls `use`. */
+export async function withDirectoryCopy<T>(
+  run: MigrationRun,
+  ends: Ends,
+  use: (copy: DirectoryCopy) => Promise<T>,
+): Promise<T> {
+  const { context, options } = run;
+  const { source, set, claim, node, isOffline } = ends;
+  const watched = withStallLimit(run);
+  const readers = new Movers(watched, source.set, { ...options, isUrgent: isOffline }, null);
+  const writers = new Movers(watched, set, options, null);
+  const stopMovers = (wait: boolean) => Promise.all([readers.stopAll(wait), writers.stopAll(wait)]);
+  const old = { volume: 'old', claim: nameOf(source.claim), readOnly: true };
+  const [root, to] = [`${VOLUMES}/old`, posix.join(VOLUMES, 'new', ends.path)];
+  const from = posix.join(root, source.path);
+  const isShared = !isOffline && node === source.pod.spec.nodeName && (await writers.admit());
+  const isDirect = !isShared && context.transfer !== 'api-server';
+  try {
+    const mounts = [{ volume: 'new', claim: nameOf(claim) }, ...(isShared ? [old] : [])];
+    const writer = await writers.start({ mounts, readOnly: false, node, isDirect });
+    await writer.run(call('make', to));
+    const connect = async (): Promise<Copy> => {
+      const reader = isShared
+        ? writer
+        : await readers.start({ mounts: [old], readOnly: true, node: source.pod.spec.nodeName, isDirect });
+      const copy = { claim: old.claim, from: { mover: reader, path: from }, to: { mover: writer, path: to } };
+      await checkRoom(copy, quantityValue(claim.status?.capacity?.storage ?? claim.spec.resources.requests.storage));
+      return copy;
+    };
+    const early = isOffline ? undefined : await connect();
+    if (early !== undefined) await copyLive(context, early);
+    return await use({
+      async finish() {
+        const copy = early ?? (await connect());
+        const digest = await finishCopy(context, copy, options.checksums === true);
+        const { mover } = copy.from;
+        const [others, isRead] = await Promise.all([
+          mover.text(call('outside', root, from)),
+          isWhollyRead(context, old.claim, { mover, path: root }),
+          writer.run(call('give', to, posix.join(VOLUMES, 'new', ends.dataPath))),
+        ]);
+        if (others !== '')
+          context.warn(
+            `claim ${old.claim} also has ${listed(others.trim().split('\n'))}, outside the data directory. That is not migrated, so releasing the old volume will need ${flagFor('only-copy')}`,
+          );
+        await stopMovers(true);
+        return { digest, isWhole: isRead && others === '' };
+      },
+    });
+  } finally {
+    await stopMovers(false);
+  }
+}

@@ -1,0 +1,62 @@
+// Restores the backup as a restore test does, and migrates that copy with the same code as the real database.
+
+import { PERSISTENT_VOLUMES } from '../../../client/resources.ts';
+import { type Context, OperationError, uncancellable } from '../../base/context.ts';
+import { claimsIn, volumeOf } from '../../custody/swap/rebind.ts';
+import { liveVersionOf, nameOf } from '../../workload/objects.ts';
+import { asDetail, planTest, runTest } from '../upgrade/rehearse.ts';
+import { untilAnswering } from './arrival.ts';
+import { type Difference, differencesOf } from './compare.ts';
+import { newRun, whileLocked } from './lock.ts';
+import type { Arrival, Method, MigrationRun } from './options.ts';
+import { anyLogin, readSource, type Source } from './source.ts';
+
+export interface Rehearsal extends Arrival {
+  readonly differences: readonly Difference[];
+}
+
+/** A swap recreates claims, so the restore no longer knows them, and their class may retain volumes. */
+async function deleteVolumesWith(context: Context, namespace: string): Promise<void> {
+  for (const claim of await claimsIn(context, namespace)) {
+    const volume = await volumeOf(context, claim);
+    if (
+      volume?.spec.persistentVolumeReclaimPolicy === 'Retain' &&
+      volume.metadata.annotations?.['pv.kubernetes.io/provisioned-by']
+    )
+      await context.client.patch(PERSISTENT_VOLUMES, nameOf(volume), 'merge', {
+        spec: { persistentVolumeReclaimPolicy: 'Delete' },
+      });
+  }
+}
+
+export async function rehearse(run: MigrationRun, source: Source, method: Method): Promise<Rehearsal> {
+  const plan = await planTest(run, run.options);
+  const { target } = plan.run;
+  const { namespace } = target;
+  let result: Rehearsal | undefined;
+  const migrateCopy = async (): Promise<void> => {
+    // Its warnings would name objects that are about to be deleted. The restore holds the lock under the workload's name.
+    const context = { ...run.context, report: asDetail(run.context), warn() {} };
+    const within = newRun(
+      context,
+      { ...run.options, namespace, name: `${run.options.name}-rehearsal` },
+      run.journal.state.command,
+    );
+    const set = await liveVersionOf(context, namespace, target.set);
+    if (set === null) throw new OperationError('the restored copy was deleted');
+    await untilAnswering(within, set, anyLogin(source), false);
+    const copy = await readSource(within, set);
+    const arrival = await whileLocked(within, () => method.rehearse(within, copy)).finally(() =>
+      deleteVolumesWith(uncancellable(context), namespace),
+    );
+    result = {
+      ...arrival,
+      differences: differencesOf(source.description.setting, arrival.description.setting, copy.description.setting),
+    };
+  };
+  await runTest({
+    ...plan,
+    starting: [...plan.starting, { name: 'migrate', description: 'migrate the copy', run: migrateCopy }],
+  });
+  return result!;
+}

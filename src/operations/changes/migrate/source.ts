@@ -1,0 +1,160 @@
+// Reads the database that is to be migrated.
+
+import type { StatefulSet } from '../../../api/generated/types/apps.ts';
+import { deepEqual } from '../../../base/json.ts';
+import { controllerOf } from '../../../client/meta.ts';
+import type { KubeObject } from '../../../schema/object.ts';
+import { readSources } from '../../accounts/sources.ts';
+import { failedTo } from '../../base/context.ts';
+import { isWithin, mountHolding, storedAt } from '../../base/facts/lasting.ts';
+import { ordinalIn } from '../../base/facts/owner.ts';
+import { listed } from '../../base/text.ts';
+import { isMarked } from '../../custody/created.ts';
+import { observe, placeOf } from '../../custody/custodian.ts';
+import { readLedger } from '../../custody/ledger.ts';
+import { accepts, flagFor } from '../../custody/risks.ts';
+import { checkCanStop, checkNotTerminating, checkSwappable } from '../../custody/swap/preflight.ts';
+import { claimsIn } from '../../custody/swap/rebind.ts';
+import { examineReplicas } from '../../custody/swap/replica-data.ts';
+import { whyStopMayLoseData } from '../../custody/swap/volatile-data.ts';
+import type { Part } from '../../custody/swap/volume-set.ts';
+import { MANAGED, migrationOf } from '../../databases/day-two.ts';
+import { configuredIn } from '../../databases/directories.ts';
+import type { DescribedServer, MigrationDriver } from '../../databases/migration-driver.ts';
+import type { DataProfile } from '../../databases/profile.ts';
+import { whyDataLost, withHistory } from '../../members/history.ts';
+import { whyDiverged } from '../../members/lineage.ts';
+import { isOtherComponent } from '../../members/partners.ts';
+import { failoverManagerOf } from '../../members/recognize.ts';
+import { containerFor } from '../../members/select.ts';
+import { REPLICA } from '../../policy/succession/decide.ts';
+import { queryWhole, relatedSets, workloadOf } from '../../workload/database.ts';
+import { findLeader } from '../../workload/leader.ts';
+import { liveVersionOf, nameOf, typed } from '../../workload/objects.ts';
+import { claimIn } from '../../workload/pods/claims.ts';
+import { type Member, memberOf } from '../../workload/transfer/member.ts';
+import { volumesOf } from '../../workload/volumes.ts';
+import { firstMember, isDeployment, referenceTo } from '../../workload/workload.ts';
+import { type Run, refuse } from '../change.ts';
+import { ask } from './compare.ts';
+import { defaultUserOf, type Login, loginsOf, type Reachable, rejectedBy } from './logins.ts';
+
+export interface Source extends Reachable, DescribedServer {
+  readonly set: StatefulSet;
+  readonly member: Member;
+  readonly driver: MigrationDriver;
+  /** The primary's workload, and then those of its replicas. */
+  readonly parts: readonly Part[];
+  readonly claim: KubeObject;
+  /** The data directory, within that claim. */
+  readonly path: string;
+  /** The accounts in its manifests, and those of them that can log in over the network. */
+  readonly logins: readonly Login[];
+  readonly working: readonly Login[];
+}
+
+export const claimNameOf = (set: StatefulSet, volume: string | undefined): string | undefined =>
+  volumesOf(set, firstMember(set)).find(({ name }) => name === volume)?.persistentVolumeClaim?.claimName;
+
+/** The volume that a manifest seems to keep its data on. Empty if its server mounts no claim. */
+export function dataVolumeOf(set: StatefulSet, profile: DataProfile): string {
+  const container = containerFor(set, profile)!;
+  const configured = configuredIn(container, set).map((path) => storedAt(path, container)?.volume);
+  const mounted = (container.volumeMounts ?? []).map(({ name }) => name);
+  return [...configured, ...mounted].find((volume) => claimNameOf(set, volume)) ?? '';
+}
+
+export async function readSource({ context, options: { namespace } }: Run, set: StatefulSet): Promise<Source> {
+  const { profile, history } = await workloadOf(context, set);
+  const driver = migrationOf(profile?.name);
+  if (profile === undefined || driver === undefined)
+    refuse(
+      `only ${listed(MANAGED.flatMap(({ name, migration }) => (migration ? name : [])))} can be migrated, without automatic failover. ${referenceTo(set)} has ${profile ? `the profile ${profile.name}` : 'no profile'}`,
+    );
+  const { pod } = await findLeader(context, set, profile, 3, history).catch(failedTo(context, 'nothing was changed'));
+  if (!isDeployment(set) && nameOf(pod) !== firstMember(set))
+    refuse(`the primary must be ${firstMember(set)}, but is ${nameOf(pod)}. Switch over first`);
+  const member = memberOf(context, set, profile, nameOf(pod));
+  const container = containerFor(set, profile, pod.spec.containers)!;
+  const description = await ask(member, driver.describe).catch(
+    failedTo(context, `nothing was changed, because ${nameOf(pod)} cannot be read`),
+  );
+  if (description.obstacle.length > 0) refuse(description.obstacle.join('; '));
+  const { directory } = description;
+  const stored = storedAt(directory, container);
+  const name = pod.spec.volumes?.find((each) => each.name === stored?.volume)?.persistentVolumeClaim?.claimName;
+  const claim = name === undefined ? null : await claimIn(context, namespace, name);
+  if (stored === undefined || claim === null)
+    refuse(`the data directory ${directory} is not on a claim. Give it one with perdure recreate first`);
+  const inner = container.volumeMounts?.find(
+    (each) =>
+      each !== mountHolding(directory, container) && isWithin(each.mountPath, directory) && claimNameOf(set, each.name),
+  );
+  if (inner !== undefined) refuse(`${inner.mountPath} is another mount inside the data directory`);
+  const logins = loginsOf(set, profile, await readSources(context, namespace, [set]));
+  const tried = logins.length > 0 ? logins : [{ user: defaultUserOf(profile), password: '' }];
+  const rejected = await rejectedBy(context, { member, pod, profile }, tried);
+  const { members } = await queryWhole(context, set, profile);
+  const replicas = (isDeployment(set) ? [] : await relatedSets(context, namespace, nameOf(set))).filter(
+    (each) =>
+      members.some((one) => ordinalIn(each, one.name) >= 0) || (isOtherComponent(each, set) && isReplicaSet(each)),
+  );
+  return {
+    ...{ set, profile, driver, pod, member, description, claim, logins },
+    image: container.image ?? '',
+    path: stored.path,
+    parts: [
+      { workload: set, volume: stored.volume },
+      ...replicas.map((each) => ({ workload: each, volume: dataVolumeOf(each, profile) })),
+    ],
+    working: tried.filter(({ user }) => !rejected.some((each) => each.user === user)),
+  };
+}
+
+export const isReplicaSet = ({ metadata: { name = '', labels } }: StatefulSet): boolean =>
+  REPLICA.test(name) || REPLICA.test(labels?.['app.kubernetes.io/component'] ?? '');
+
+/** @throws OperationError if the primary may not have all the data, or may not keep it when it stops */
+export async function checkSource(run: Run, { set, profile, parts, claim, pod }: Source): Promise<void> {
+  const { context, options } = run;
+  const { namespace } = options;
+  const live = await liveVersionOf(context, namespace, set);
+  const essence = (each: StatefulSet | null) => [each?.metadata.uid, each?.spec.template, each?.spec.replicas];
+  if (!deepEqual(essence(live), essence(set)))
+    refuse(`${referenceTo(set)} was updated after the plan was made. Run the command again`);
+  if (set.metadata.deletionTimestamp) refuse(`${referenceTo(set)} is being deleted`);
+  const subject = { namespace, workload: set };
+  const { history, reading } = await observe(context, subject, await readLedger(context, placeOf(subject)));
+  if (typeof reading === 'string') refuse(`${referenceTo(set)} cannot be read: ${reading}`);
+  const data = withHistory(reading.data!, typeof history === 'string' ? [] : history, [set]);
+  const loss = whyDataLost(data);
+  if (loss && !accepts(options, 'data-loss'))
+    refuse(`${loss.message}. To migrate the present data, pass ${flagFor('data-loss')}`);
+  const leaders = data.members.filter(({ role }) => role === 'leader');
+  if (leaders.length !== 1 || (!isDeployment(set) && leaders[0]!.name !== nameOf(pod)))
+    refuse(`${nameOf(pod)} is not the only primary`);
+  const manager =
+    failoverManagerOf(set, profile.name) ??
+    (leaders[0]!.managed || leaders[0]!.voters || data.profile !== profile.name ? 'a failover manager' : undefined);
+  if (manager !== undefined)
+    refuse(`${manager} could promote a replica while the primary stops, and its clients would not find the new server`);
+  const unsound =
+    data.members.flatMap((each) => whyDiverged(each, data)?.message ?? [])[0] ??
+    (await examineReplicas(context, { set, profile }));
+  if (unsound !== undefined && !accepts(options, 'replica-data'))
+    refuse(`${unsound}. Only the primary's data is migrated. To go ahead, pass ${flagFor('replica-data')}`);
+  const volatile = await whyStopMayLoseData(context, subject);
+  if (volatile !== undefined && !accepts(options, 'volatile-data'))
+    refuse(`${volatile}, so its stop may lose writes. To go ahead, pass ${flagFor('volatile-data')}`);
+  for (const { workload } of parts) {
+    const owner = controllerOf(workload);
+    if (owner) refuse(`${owner.kind} ${owner.name} manages ${referenceTo(typed(workload))}`);
+    await checkCanStop(context, workload);
+  }
+  checkNotTerminating(set, await claimsIn(context, namespace));
+  await checkSwappable(context, namespace, set, [nameOf(claim)], (each) => isMarked(each, run.journal.state.token));
+}
+
+/** For asking whether a server answers at all. A wrong password would leave failed logins in its log. */
+export const anyLogin = ({ working, profile }: Pick<Source, 'working' | 'profile'>): Login =>
+  working[0] ?? { user: defaultUserOf(profile), password: '' };

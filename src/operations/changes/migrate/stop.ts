@@ -1,0 +1,61 @@
+// Begins a cut-over. From here on, changes/settle-cut-over.ts finishes or undoes it.
+
+import { rfc3339Micro } from '../../../base/time.ts';
+import { isMarked } from '../../custody/created.ts';
+import { holdClaimNames } from '../../custody/migration/placeholders.ts';
+import { retain } from '../../custody/swap/rebind.ts';
+import { stopWorkload } from '../../custody/swap/stop.ts';
+import { newSetId, recordOutgoing } from '../../custody/swap/swap.ts';
+import { createSet, type Migration, type Swap, type VolumeSet } from '../../custody/swap/volume-set.ts';
+import { detached, liveVersionOf } from '../../workload/objects.ts';
+import { referenceTo } from '../../workload/workload.ts';
+import type { Run } from '../change.ts';
+import { startedAgain } from '../settle-cut-over.ts';
+import type { MigrationRun } from './options.ts';
+import type { Source } from './source.ts';
+
+export interface Stopped {
+  readonly swap: Swap;
+  /** When the primary was told to stop, on the monotonic clock. */
+  readonly at: number;
+  /** @throws OperationError if the source may have run since */
+  check(): Promise<void>;
+}
+
+type Incoming = Pick<VolumeSet, 'id' | 'workload' | 'bindings' | 'objects'> & {
+  readonly migration: Omit<Migration, 'replaces'>;
+};
+
+export async function stopSource(run: MigrationRun, source: Source, given: Incoming, to: string): Promise<Stopped> {
+  const {
+    context,
+    journal,
+    options: { namespace },
+  } = run;
+  const replaces = source.parts.map((part) => ({ ...part, workload: detached(part.workload) }));
+  const incoming: VolumeSet = {
+    ...{ ...given, namespace, templates: [], isUnused: true },
+    createdAt: rfc3339Micro(context.clock.now()),
+    reason: `migrated from ${referenceTo(source.set)}`,
+    migration: { ...given.migration, replaces },
+  };
+  await journal.save({ cutOver: { id: incoming.id } });
+  await createSet(context, incoming);
+  const details = { id: newSetId(context, 'old'), reason: `before its migration to ${to}`, objects: incoming.objects };
+  const outgoing = await recordOutgoing(context, incoming, details, (pod) => isMarked(pod, journal.state.token));
+  await retain(context, outgoing.bindings);
+  await holdClaimNames(context, incoming);
+  context.report({ kind: 'waiting', reason: 'stopping all members' });
+  for (const { workload } of source.parts.slice(1)) await stopWorkload(context, namespace, workload);
+  const at = context.clock.monotonic();
+  const { metadata } = await stopWorkload(context, namespace, source.set, { needsData: true });
+  const check = async (): Promise<void> => {
+    const live = await liveVersionOf(context, namespace, source.set);
+    if (live?.metadata.uid !== metadata.uid || live?.metadata.generation !== metadata.generation)
+      throw startedAgain(run);
+  };
+  return { swap: { incoming, outgoing }, at, check };
+}
+
+export const secondsSince = ({ context }: Run, at: number): number =>
+  Math.round((context.clock.monotonic() - at) / 1000);

@@ -1,0 +1,59 @@
+// Manifests from the other side of a migration may be applied at any time, as by `helm rollback`. Their database would
+// start empty. A claim that never binds keeps its pods Pending instead.
+
+import { PERSISTENT_VOLUME_CLAIMS } from '../../../client/resources.ts';
+import { isStatus } from '../../../schema/status.ts';
+import type { Context } from '../../base/context.ts';
+import { isPlaceholder, PLACEHOLDER_CLASS } from '../../base/set-identity.ts';
+import { nameOf } from '../../workload/objects.ts';
+import { isRejection } from '../../workload/pods/admit.ts';
+import { claimIn } from '../../workload/pods/claims.ts';
+import { until } from '../../workload/pods/wait.ts';
+import { isClaimOfAny } from '../swap/bindings.ts';
+import { claimsIn, deleteRetained } from '../swap/rebind.ts';
+import { VOLUME_SET_LABEL, type VolumeSet } from '../swap/volume-set.ts';
+
+/** Takes the names of a set's claims, except those that exist. The placeholders are deleted with the set. */
+export async function holdClaimNames(
+  context: Context,
+  { namespace, id, bindings, migration }: VolumeSet,
+): Promise<void> {
+  for (const { claim } of bindings.filter((each) => !isClaimOfAny(migration?.replaces ?? [], nameOf(each.claim)))) {
+    const metadata = { name: nameOf(claim), labels: { [VOLUME_SET_LABEL]: id } };
+    const create = (storage: string): Promise<unknown> =>
+      context.client.create(
+        { ...PERSISTENT_VOLUME_CLAIMS, namespace },
+        {
+          ...{ apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata },
+          spec: {
+            accessModes: ['ReadWriteOnce'],
+            storageClassName: PLACEHOLDER_CLASS,
+            resources: { requests: { storage } },
+          },
+        },
+      );
+    await create('1Mi')
+      // A LimitRange may set a minimum.
+      .catch((error: unknown) =>
+        isRejection(error) ? create(claim.spec.resources.requests.storage) : Promise.reject(error),
+      )
+      .catch((error: unknown) => {
+        if (isRejection(error))
+          context.warn(
+            `a pod that asks for claim ${metadata.name} could start empty, because its placeholder was rejected: ${error.message}`,
+          );
+        else if (!isStatus(error, 'AlreadyExists')) throw error;
+      });
+  }
+}
+
+/** Deletes the placeholders that would keep this set's own workloads from starting. */
+export async function freeClaimNames(context: Context, { namespace, migration }: VolumeSet): Promise<void> {
+  for (const claim of await claimsIn(context, namespace))
+    if (isPlaceholder(claim) && isClaimOfAny(migration?.own ?? [], nameOf(claim))) {
+      await deleteRetained(context, claim);
+      const isGone = async (): Promise<boolean> =>
+        (await claimIn(context, namespace, nameOf(claim)))?.metadata.uid !== claim.metadata.uid;
+      await until(context, `the placeholder ${nameOf(claim)} is gone`, isGone);
+    }
+}

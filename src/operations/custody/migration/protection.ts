@@ -1,0 +1,63 @@
+// Moves a DataPolicy and BackupSchedules to the workloads that a database has been migrated to.
+
+import { deepEqual } from '../../../base/json.ts';
+import { backsUp, isOfWorkload } from '../../backup/saved-schedules.ts';
+import { BACKUP_SCHEDULES, type BackupSchedule } from '../../base/backup-schedule.ts';
+import type { Context } from '../../base/context.ts';
+import { DATA_POLICIES, setsOf } from '../../base/data-policy.ts';
+import { nullIfMissing } from '../../base/reads.ts';
+import { readPolicyOf } from '../../policy/reader.ts';
+import { nameOf } from '../../workload/objects.ts';
+import { isRejection } from '../../workload/pods/admit.ts';
+import { isDeployment } from '../../workload/workload.ts';
+import type { Migration, Part } from '../swap/volume-set.ts';
+
+/** Marks a schedule that is suspended because an external server has its database. */
+const SUSPENDED_ANNOTATION = 'perdure.dev/suspended-by-migration';
+
+const setNamesIn = (parts: readonly Part[]): readonly string[] =>
+  parts.flatMap(({ workload }) => (isDeployment(workload) ? [] : nameOf(workload)));
+
+async function movePolicy(
+  { client }: Context,
+  namespace: string,
+  { own, replaces, connection }: Migration,
+): Promise<void> {
+  const [[from], to] = [setNamesIn(replaces), setNamesIn(own)];
+  const policy = from === undefined || to.length === 0 ? null : await readPolicyOf(client, namespace, from);
+  if (policy === null) return;
+  const { sets: _, connection: __, ...rest } = policy.spec ?? {};
+  // A policy updates its StatefulSets in this order, so the primary comes last.
+  const sets = setsOf(policy).length > 1 ? to.toReversed() : to.slice(0, 1);
+  const spec = { ...rest, ...(sets.join() !== nameOf(policy) && { sets }), ...(connection && { connection }) };
+  if (!deepEqual(spec, policy.spec))
+    await client.patch({ ...DATA_POLICIES, namespace }, nameOf(policy), 'json', [
+      { op: 'add', path: '/spec', value: spec },
+    ]);
+}
+
+async function moveSchedules({ client }: Context, namespace: string, { own, replaces }: Migration): Promise<void> {
+  const [from, to] = [(replaces[0] ?? own[0])!.workload, own[0]?.workload];
+  const schedules = { ...BACKUP_SCHEDULES, namespace };
+  const { items = [] } = (await client.list<BackupSchedule>(schedules).catch(nullIfMissing)) ?? {};
+  for (const schedule of items.filter((each) => isOfWorkload(each) && backsUp(each, from))) {
+    const patch = (change: object) => client.patch(schedules, nameOf(schedule), 'merge', change);
+    const suspend = (value: true | null) =>
+      patch({ metadata: { annotations: { [SUSPENDED_ANNOTATION]: value && 'true' } }, spec: { suspend: value } });
+    if (to === undefined) {
+      if (!schedule.spec.suspend) await suspend(true);
+    } else if (!backsUp(schedule, to)) {
+      const field = isDeployment(to) ? 'deployment' : 'statefulSet';
+      await patch({ spec: { target: { statefulSet: null, deployment: null, [field]: nameOf(to) } } });
+    } else if (schedule.metadata.annotations?.[SUSPENDED_ANNOTATION]) await suspend(null);
+  }
+}
+
+/** The database may be down, so a refusal is only a warning. */
+export async function moveProtection(context: Context, namespace: string, migration: Migration): Promise<void> {
+  for (const [kind, move] of Object.entries({ DataPolicy: movePolicy, BackupSchedule: moveSchedules }))
+    await move(context, namespace, migration).catch((error: unknown) => {
+      if (!isRejection(error)) throw error;
+      context.warn(`any ${kind} still names the former workload (${error.message}). Change it yourself`);
+    });
+}

@@ -1,0 +1,67 @@
+// Tells the two sides of a migration apart. Their workloads may have the same name.
+
+import { deepEqual } from '../../../base/json.ts';
+import type { KubeObject } from '../../../schema/object.ts';
+import { type Context, OperationError } from '../../base/context.ts';
+import { configuredIn } from '../../databases/directories.ts';
+import { imageName } from '../../databases/image-name.ts';
+import { containerFor } from '../../members/select.ts';
+import { liveVersionOf, nameOf, typed } from '../../workload/objects.ts';
+import { volumesOf } from '../../workload/volumes.ts';
+import { referenceTo } from '../../workload/workload.ts';
+import { commandFor, replacedIn, unfinishedSwap, type VolumeSet } from '../swap/volume-set.ts';
+
+function layoutOf(workload: KubeObject): unknown {
+  const set = typed(workload);
+  const container = containerFor(set, undefined)!;
+  const claims = volumesOf(set, '').filter((each) => each.persistentVolumeClaim);
+  const mounts = claims.map(({ name, persistentVolumeClaim }) => {
+    const { mountPath, subPath = '' } = container.volumeMounts?.find((each) => each.name === name) ?? {};
+    return [persistentVolumeClaim?.claimName, mountPath, subPath];
+  });
+  return [referenceTo(set), imageName(container.image).name, mounts, configuredIn(container, set)];
+}
+
+/** Whether two manifests describe one workload, with its data in the same place. */
+export const hasSameLayout = (one: KubeObject, other: KubeObject): boolean => deepEqual(layoutOf(one), layoutOf(other));
+
+/** The kept volumes of the latest migration that involved a workload of this name. */
+export const latestMigration = (sets: readonly VolumeSet[], name: string): VolumeSet | undefined =>
+  sets.findLast(
+    (each) => each.migration && !each.isUnused && [each.workload, replacedIn(each)].map(nameOf).includes(name),
+  );
+
+/** Where the database went when these volumes left service. */
+export const successorText = (kept: VolumeSet): string =>
+  kept.migration?.external ? `svc/${kept.migration.external.service}` : referenceTo(typed(replacedIn(kept)));
+
+/**
+ * `returning` is the volume set that the workload would get.
+ * @throws OperationError if the workload would run beside the one that its database was migrated to, or in its place
+ */
+export function checkNotMigrated(sets: readonly VolumeSet[], workload: KubeObject, returning?: VolumeSet): void {
+  const kept = latestMigration(sets, nameOf(workload));
+  if (kept === undefined) return;
+  const unfinished = unfinishedSwap(sets, nameOf(workload));
+  if (returning !== undefined && [kept, unfinished?.incoming].includes(returning)) return;
+  if (unfinished?.incoming.migration !== undefined)
+    throw new OperationError(
+      `nothing was changed: a migration of ${referenceTo(typed(workload))} is unfinished. See: perdure why -n ${kept.namespace}`,
+    );
+  const isOfSuccessor = kept.migration?.external === undefined && hasSameLayout(replacedIn(kept), workload);
+  if (hasSameLayout(kept.workload, workload) && !isOfSuccessor)
+    throw new OperationError(
+      `nothing was changed: this data is from before the database was migrated to ${successorText(kept)}. Undo the migration first: ${commandFor('use', kept)}`,
+    );
+}
+
+/** The workloads that a migration to this set replaces, as far as they exist and have other names than its own. */
+export async function liveRivals(
+  context: Context,
+  { namespace, migration }: VolumeSet,
+): Promise<readonly KubeObject[]> {
+  const own = migration?.own.map(({ workload }) => referenceTo(typed(workload))) ?? [];
+  const others = migration?.replaces.filter(({ workload }) => !own.includes(referenceTo(typed(workload)))) ?? [];
+  const live = await Promise.all(others.map(({ workload }) => liveVersionOf(context, namespace, workload)));
+  return live.filter((each) => each !== null);
+}

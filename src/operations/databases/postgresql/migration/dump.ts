@@ -1,0 +1,43 @@
+import { listed } from '../../../base/text.ts';
+import { type DumpDriver, downgradeObjections } from '../../migration-driver.ts';
+import { assignAll, ROWS, shell } from '../../shell/script.ts';
+import type { Objection } from '../../upgrade-driver.ts';
+import { SCHEMAS_SQL } from '../backup.ts';
+import { LOGIN } from '../login.ts';
+import contentsSql from './contents.sql?raw' with { type: 'text' };
+import script from './dump.sh?raw' with { type: 'text' };
+
+export const CONTENTS_SQL: string = SCHEMAS_SQL + contentsSql;
+
+const command = (...args: readonly string[]): readonly string[] =>
+  shell(['set -e', ROWS, ...LOGIN, assignAll({ CONTENTS_SQL }), script], ...args);
+
+const inspect: DumpDriver['inspect'] = async (from, to) => {
+  const printed =
+    (await from.member.text(command('inspect_source'))) + (await to.member.text(command('inspect_target')));
+  const all = (kind: string): readonly string[] =>
+    printed.split('\n').flatMap((line) => (line.startsWith(`${kind}\t`) ? line.slice(kind.length + 1) : []));
+  const lost: Objection = {
+    why: `${listed(all('progress'))} would have to be set up again`,
+    risk: 'replication-progress',
+  };
+  return {
+    objections: [
+      ...downgradeObjections(from, to, 1),
+      ...all('objection').map((why) => ({ why })),
+      ...(all('progress').length > 0 ? [lost] : []),
+    ],
+    notes: ['materialized views are refreshed, and invalid indexes are left out'],
+  };
+};
+
+export const postgresqlDump: DumpDriver = {
+  inspect,
+  dump: (directory) => command('dump', directory),
+  dumped: (directory) => command('dumped', directory),
+  load: command('load'),
+  loaded: command('loaded'),
+  open: command('open_all'),
+  discard: (identity) => command('discard', identity),
+  close: command('close_all'),
+};

@@ -1,0 +1,88 @@
+import { WORKERS } from '../../background-work.ts';
+import {
+  type Adoption,
+  type DescribedServer,
+  downgradeObjections,
+  type MigrationDriver,
+} from '../../migration-driver.ts';
+import { assignAll, ENTRIES, shell } from '../../shell/script.ts';
+import { inEachDatabase, inServer } from '../backup.ts';
+import { psql } from '../login.ts';
+import { CONVERSION, type Server, servingOld } from '../upgrade/converter.ts';
+import { logicalObjections } from '../upgrade/logical.ts';
+import { objectsInTheWay } from '../upgrade/rejected.ts';
+import SERVER_SQL from '../upgrade/server.sql?raw' with { type: 'text' };
+import { REINDEX_SQL, sortOrder } from '../upgrade/sort-order.ts';
+import USER from '../upgrade/user.sh?raw' with { type: 'text' };
+import adopt from './adopt.sh?raw' with { type: 'text' };
+import CONFIGURATION_SQL from './configuration.sql?raw' with { type: 'text' };
+import describe from './describe.sh?raw' with { type: 'text' };
+import describeDatabase from './describe-database.sql?raw' with { type: 'text' };
+import describeServer from './describe-server.sql?raw' with { type: 'text' };
+import { CONTENTS_SQL, postgresqlDump } from './dump.ts';
+import finish from './finish.sh?raw' with { type: 'text' };
+import logIn from './log-in.sh?raw' with { type: 'text' };
+
+/** The answer to configuration.sql. */
+interface Configuration {
+  readonly settings: readonly string[];
+  readonly preloaded: string;
+  readonly rules: string;
+  readonly mappings: string;
+}
+
+const majorOf = ({ description }: DescribedServer): string => /\d+/.exec(description.version)?.[0] ?? '';
+const withoutComments = (text: string): string => text.replace(/^\s*#.*\n?/gm, '');
+
+async function adoption(from: DescribedServer, to: DescribedServer, copy: string): Promise<Adoption> {
+  const [has, gets] = [majorOf(from), majorOf(to)];
+  const primary = from.member;
+  const server = (await primary.json(psql(SERVER_SQL))) as Server;
+  const configuration = (await primary.json(psql(CONFIGURATION_SQL))) as Configuration;
+  const [before, after] = [
+    await primary.text(sortOrder.libraries(has)),
+    await to.member.text(sortOrder.libraries(gets)),
+  ];
+  const whyReindexed = sortOrder.whyOther((await primary.text(sortOrder.providers)).split('\n'), before, after);
+  const isUpgrade = Number(gets) > Number(has);
+  const hasOtherLibraries = before === '' || before !== after;
+  const variables = assignAll({
+    major: gets,
+    copy,
+    target: to.description.directory,
+    SUPERUSER: server.superuser,
+    SHARED_SETTINGS: server.settings,
+    SETTINGS: configuration.settings.join('\n'),
+    PRELOADED: configuration.preloaded,
+    RULES: withoutComments(configuration.rules),
+    MAPPINGS: withoutComments(configuration.mappings),
+    WORKERS: WORKERS.join(' '),
+  });
+  return {
+    objections: isUpgrade
+      ? [...logicalObjections(server, has), ...(await objectsInTheWay({ primary, to: gets }))]
+      : downgradeObjections(from, to, 1),
+    notes: [
+      ...(isUpgrade ? [`pg_upgrade converts the data from version ${has} to ${gets}`] : []),
+      ...(whyReindexed ? [`indexes on text are rebuilt for ${to.image}, because ${whyReindexed}`] : []),
+    ],
+    serveOld: isUpgrade ? servingOld(has) : undefined,
+    onNew: shell(
+      ['set -e', USER, ENTRIES, variables, 'convert() (', ...(isUpgrade ? CONVERSION : [':']), ')', adopt],
+      gets,
+    ),
+    finish: [
+      ...(hasOtherLibraries && !isUpgrade ? [inEachDatabase(`set synchronous_commit = local;\n${REINDEX_SQL}`)] : []),
+      inServer([ENTRIES, finish]),
+    ],
+    shutDown: shell(['kill -INT "$(head -n 1 "$1/postmaster.pid")"'], to.description.directory),
+  };
+}
+
+export const postgresqlMigration: MigrationDriver = {
+  describe: inServer([assignAll({ SERVER_SQL: describeServer, DATABASE_SQL: describeDatabase }), describe]),
+  logIn: (user, address) => shell([logIn], user, address),
+  contents: inEachDatabase(`select current_database() as label \\gset\n${CONTENTS_SQL}`),
+  adoption,
+  dump: postgresqlDump,
+};
