@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import type { HttpClient } from '../../src/client/http.ts';
 import { PERSISTENT_VOLUME_CLAIMS, SECRETS } from '../../src/client/resources.ts';
 import { PERDURE_BIN } from '../rig/cli.ts';
@@ -33,7 +33,7 @@ export class Release extends Database {
 
   helm(verb: string, ...flags: string[]): Promise<string> {
     const values = Object.entries(this.values).map(([key, value]) => `--set=${key}=${value}`);
-    const chart = verb === 'uninstall' ? [] : [join(CHARTS, this.subject.chart), ...values];
+    const chart = verb === 'uninstall' ? [] : [resolve(CHARTS, this.subject.chart), ...values];
     const args = [verb, 'db', ...chart, ...flags];
     return this.#run(fromConda('kubernetes-helm=4.2.0', 'helm'), args);
   }

@@ -49,11 +49,11 @@ export const RISKS = {
   },
   'broken-connections': {
     harm: 'Clients or other members can no longer reach a member through a Service, a NetworkPolicy or its DNS name.',
-    commands: '`recreate`, `restore --in-place`, `volumes use`',
+    commands: '`recreate`, `migrate`, `restore --in-place`, `volumes use`',
   },
   'replica-data': {
     harm: 'A replica loses data that the leader lacks.',
-    commands: '`rebuild`, `upgrade`, `restore --in-place`, `volumes use`',
+    commands: '`rebuild`, `upgrade`, `migrate`, `restore --in-place`, `volumes use`',
     option: 'discard',
   },
   'volatile-data': {
@@ -66,7 +66,7 @@ export const RISKS = {
   },
   'later-writes': {
     harm: 'Writes since the volumes were replaced, or since a leader started with other data, leave service. They stay on kept volumes, or beside the copy.',
-    commands: '`volumes use`, a change that finishes an interrupted restart',
+    commands: '`volumes use`, a change that finishes an interrupted restart or migration',
     option: 'discard',
   },
   'stale-replicas': {
@@ -92,11 +92,11 @@ export const RISKS = {
   },
   'replication-progress': {
     harm: 'PostgreSQL forgets the position of replication origins, logical slots or subscriptions. Logical replication may then skip changes, or apply them twice.',
-    commands: '`upgrade`',
+    commands: '`upgrade`, `migrate`',
   },
   'locked-accounts': {
-    harm: 'MySQL accounts that use `mysql_native_password` can no longer log in.',
-    commands: '`upgrade`',
+    harm: 'Some accounts can no longer log in, such as those of MySQL that use `mysql_native_password`.',
+    commands: '`upgrade`, `migrate`',
   },
   'unsupported-upgrade': {
     harm: "The upgrade breaks a rule of the database's vendor. It may stop halfway with no way back, or leave data without replicas.",
@@ -104,7 +104,7 @@ export const RISKS = {
   },
   'unchecked-prerequisite': {
     harm: 'A prerequisite that Perdure cannot check may be unmet, so the upgrade may stop halfway. Check it yourself first.',
-    commands: '`upgrade`',
+    commands: '`upgrade`, `migrate`',
   },
 } as const satisfies Readonly<Record<string, Risk>>;
 

@@ -7,7 +7,7 @@ import type { KubeObject } from '../../../schema/object.ts';
 import type { Endpoint } from '../../base/facts/network-policies.ts';
 import { isDone } from '../../base/facts/pod-facts.ts';
 import { unlessForbidden } from '../../base/reads.ts';
-import { listed } from '../../base/text.ts';
+import { listed, plural } from '../../base/text.ts';
 import { aliasSpec, type Backend } from '../../custody/migration/aliases.ts';
 import { keyOfObject, liveBelongings } from '../../custody/migration/belongings.ts';
 import { accepts, flagFor } from '../../custody/risks.ts';
@@ -83,7 +83,7 @@ export async function planServices(
     parts.reduce((sum, { workload }) => sum + (workload.spec.replicas ?? 1), -1);
   const risks = [
     aliases.length > 0 &&
-      `Service ${listed(aliases.map(nameOf), 8)} will lead to the new server until you release the old volumes`,
+      `${plural(aliases, 'Service')} ${listed(aliases.map(nameOf), 8)} will lead to the new server until you release the old volumes`,
     losesName && `the pod's own DNS name ${hostOf(source.set)} goes away`,
     replicas(own) > 0 && 'the new replicas start empty, and copy the primary',
     replicas(own) === 0 &&

@@ -1,18 +1,41 @@
-import { cause } from '../../base/cause.ts';
-import { kubectl } from '../../base/commands.ts';
-import { classOf, isPending } from '../../base/facts/claim-gates.ts';
+import type { PersistentVolumeClaim } from '../../../api/generated/types/core.ts';
+import { cause, type Found } from '../../base/cause.ts';
+import { kubectl, perdure } from '../../base/commands.ts';
+import { classOf, isPending, usersOf } from '../../base/facts/claim-gates.ts';
 import { memberOfClaim } from '../../base/facts/owner.ts';
 import { fix } from '../../base/finding.ts';
 import { reason } from '../../base/reason.ts';
+import { isPlaceholder } from '../../base/set-identity.ts';
 import { listed, namesOf } from '../../base/text.ts';
+import type { World } from '../../base/world.ts';
 import { recreateSet } from '../day-two.ts';
 import { replaceClaim } from '../fixes.ts';
+
+const ofPlaceholder = (claim: PersistentVolumeClaim, world: World): Found => ({
+  severity: usersOf(claim, world).length > 0 ? 'blocks' : 'note',
+  says: reason(
+    'ClaimIsPlaceholder',
+    {},
+    () => 'it is a placeholder that never binds, because its database runs under other manifests',
+  ),
+  rule: {
+    text: 'After a migration, or the way back from one, a placeholder keeps the other manifests from starting an empty database. It goes when the kept volumes are released.',
+    source: 'docs/migrate.md',
+  },
+  ways: [
+    fix(
+      'apply the manifests that have the data, or return to the kept volumes with perdure volumes use. To list those',
+      perdure(claim.metadata.namespace ?? '', 'volumes', 'kept'),
+    ),
+  ],
+});
 
 /** The claim's StorageClass does not exist. */
 export const claimClassMissing = cause({
   id: 'claim-class-missing',
   kind: 'PersistentVolumeClaim',
   applies(claim, world) {
+    if (isPlaceholder(claim)) return ofPlaceholder(claim, world);
     const storageClass = claim.spec.storageClassName ?? '';
     if (!isPending(claim) || storageClass === '' || !world.sees('classes') || classOf(claim, world) !== undefined)
       return null;

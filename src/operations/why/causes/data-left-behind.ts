@@ -131,7 +131,7 @@ function findingOn({ claim, location }: Leftover, successor?: string): Found {
     rule: RULE,
     ways: [
       fix(
-        'to use that data again, apply the former manifests, or roll the release back. To see the claim',
+        'to use that data again, apply the former manifests, or roll the release back. perdure migrate can then move it. To see the claim',
         kubectl(namespace, 'describe', 'pvc', name),
       ),
     ],

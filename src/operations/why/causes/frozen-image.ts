@@ -25,10 +25,13 @@ export const frozenImage = cause({
       ),
       rule: {
         text: "The repository bitnamilegacy is an archive. Another publisher's image has another layout, so a change of image or chart alone starts an empty database, or none.",
-        source: 'docs/change-chart.md',
+        source: 'docs/migrate.md',
       },
       ways: [
-        fix('take a backup before you move to another chart', perdure(namespace, 'backup', `sts/${name}`, 'STORE')),
+        fix(
+          'take a backup, and move to another chart with perdure migrate',
+          perdure(namespace, 'backup', `sts/${name}`, 'STORE'),
+        ),
       ],
     };
   },

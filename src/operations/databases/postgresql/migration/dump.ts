@@ -21,8 +21,15 @@ const inspect: DumpDriver['inspect'] = async (from, to) => {
     why: `${listed(all('progress'))} would have to be set up again`,
     risk: 'replication-progress',
   };
+  const md5 = [...from.description.holds.keys()].flatMap((name) => /MD5 password of (.*)/.exec(name)?.[1] ?? []);
+  const acceptsMd5 = / (md5|password)(;|$)/.test(to.description.setting.get('pg_hba.conf') ?? '');
+  const lockedOut: Objection = {
+    why: `the target's pg_hba.conf accepts no MD5 password, as ${listed(md5)} has. Set it again with password_encryption = scram-sha-256`,
+    risk: 'locked-accounts',
+  };
   return {
     objections: [
+      ...(md5.length > 0 && !acceptsMd5 ? [lockedOut] : []),
       ...downgradeObjections(from, to, 1),
       ...all('objection').map((why) => ({ why })),
       ...(all('progress').length > 0 ? [lost] : []),
