@@ -137,7 +137,10 @@ async function besideOperator(test, namespace: string) {
 }
 
 const asAdmin = ({ kube }: Release, pod: string, line: string, input?: string) =>
-  kube.ok(['exec', '-i', pod, '--', 'sh', '-c', `export PGUSER=postgres PGPASSWORD=admin-pw; ${line}`], input ?? '');
+  kube.ok(['exec', '-i', pod, '--', 'sh', '-c', `export PGUSER=postgres PGPASSWORD=admin-pw; ${line}`], {
+    input: input ?? '',
+    timeoutMs: 0,
+  });
 
 if (!CHARTS || !IMAGES)
   console.warn('Skipped: set PERDURE_CHARTS and PERDURE_CHART_IMAGES. See tests/charts/README.md.');

@@ -36,9 +36,9 @@ import { withImage } from '../upgrade/template.ts';
 import { claimInService } from '../volumes/swap.ts';
 import { withStallLimit } from '../wait.ts';
 import { untilAnswering } from './arrival.ts';
-import { type ClosedServer, startClosedServer } from './closed-server.ts';
+import { type ClosedServer, startClosedServer, withDefaultLimits } from './closed-server.ts';
 import { ask, checkEqual, checkNeeds, fingerprintOf } from './compare.ts';
-import { COPY, withDirectoryCopy } from './copy.ts';
+import { COPY, type Route, withDirectoryCopy } from './copy.ts';
 import { type Destination, primaryOf } from './destination.ts';
 import { checkLogins } from './logins.ts';
 import type { Arrival, MigrationRun } from './options.ts';
@@ -48,7 +48,7 @@ import { secondsSince, stopSource } from './stop.ts';
 export interface FileMove {
   readonly source: Source;
   readonly destination: Destination;
-  readonly isOffline: boolean;
+  readonly route: Route;
   readonly waitsForProbes: boolean;
   /** Runs just before the source stops. */
   beforeStop(): Promise<void>;
@@ -67,7 +67,7 @@ async function standIn(run: MigrationRun, { source, destination }: FileMove, id:
       ...each,
       metadata: { name: parkedName(nameOf(each), id) },
     });
-  const set = primaryOf(destination);
+  const set = await withDefaultLimits(run.context, primaryOf(destination));
   const {
     serviceAccount: _,
     serviceAccountName,
@@ -208,7 +208,7 @@ const FEW_ITEMS = 10;
 
 export async function moveFiles(run: MigrationRun, move: FileMove): Promise<Arrival> {
   const { context, options, journal } = run;
-  const { source, destination, isOffline } = move;
+  const { source, destination, route } = move;
   const staged = await stage(run, move);
   const { id } = staged;
   const { parts: own, objects, profile } = destination;
@@ -219,7 +219,7 @@ export async function moveFiles(run: MigrationRun, move: FileMove): Promise<Arri
   const migration = { own, connection: profile.connection?.secret && profile.connection };
   const { stopped, last, digest, isWhole } = await withDirectoryCopy(
     run,
-    { ...staged, source, isOffline },
+    { ...staged, source, route },
     async (copy) => {
       await move.beforeStop();
       const last = await ask(source.member, source.driver.describe);

@@ -6,6 +6,8 @@ import { PODS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { databaseOnly, unshared } from '../../backup/restore/isolation.ts';
 import { asMember } from '../../backup/restore/loader.ts';
+import type { Context } from '../../base/context.ts';
+import { unlessForbidden } from '../../base/reads.ts';
 import { create, removeHelper } from '../../custody/created.ts';
 import type { DataProfile } from '../../databases/profile.ts';
 import { PENDING_MS } from '../../movers/mover.ts';
@@ -18,6 +20,7 @@ import { runs, untilPod } from '../../workload/pods/wait.ts';
 import { type Member, memberOf } from '../../workload/transfer/member.ts';
 import { volumesOf } from '../../workload/volumes.ts';
 import { firstMember } from '../../workload/workload.ts';
+import { withContainers } from '../upgrade/template.ts';
 import { selectorOf as nodeSelectorOf } from '../volumes/placement.ts';
 import { waitUntil } from '../wait.ts';
 import { admits, type Login, type Reachable } from './logins.ts';
@@ -47,6 +50,18 @@ export const TOOLS = 'perdure-tools';
 export interface ClosedServer extends Reachable {
   readonly member: Member;
   stop(): Promise<void>;
+}
+
+/** Writes out the limits that a LimitRange would add, so that a pod which exceeds a quota can get a share of them. */
+export async function withDefaultLimits({ client }: Context, set: StatefulSet): Promise<StatefulSet> {
+  const ranges = { ...PODS, resource: 'limitranges', namespace: set.metadata.namespace ?? '' };
+  const { items = [] } = (await client.list<KubeObject>(ranges).catch(unlessForbidden)) ?? {};
+  const defaults = items.flatMap(({ spec }) => spec.limits ?? []).find(({ type }) => type === 'Container')?.default;
+  if (defaults === undefined) return set;
+  return withContainers(set, (each) => ({
+    ...each,
+    resources: { ...each.resources, limits: { ...defaults, ...each.resources?.limits } },
+  }));
 }
 
 function podsFor({ set: whole, profile, volume, claim, near, services, tools }: Spec): readonly KubeObject[] {

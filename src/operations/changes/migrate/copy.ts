@@ -4,14 +4,20 @@
 import { posix } from 'node:path';
 import type { StatefulSet } from '../../../api/generated/types/apps.ts';
 import { quantityValue } from '../../../base/quantity.ts';
+import { NETWORK_POLICIES } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
+import { deniedConnection } from '../../base/facts/network-policies.ts';
+import { unlessForbidden } from '../../base/reads.ts';
 import { listed } from '../../base/text.ts';
 import { flagFor } from '../../custody/risks.ts';
 import { compact } from '../../databases/shell/script.ts';
 import { Movers } from '../../movers/mover.ts';
 import { VOLUMES } from '../../movers/mover-pod.ts';
 import { nameOf } from '../../workload/objects.ts';
+import { MOVER_LABEL } from '../../workload/pods/claims.ts';
+import { whyExclusive } from '../../workload/pods/exclusive.ts';
 import { type Copy, checkRoom, copyLive, finishCopy, isWhollyRead } from '../volumes/copy.ts';
+import { offlineRisk, whyReaderWaits } from '../volumes/mover-room.ts';
 import { withStallLimit } from '../wait.ts';
 import script from './copy.sh?raw' with { type: 'text' };
 import type { MigrationRun } from './options.ts';
@@ -19,6 +25,15 @@ import type { Source } from './source.ts';
 
 /** The copy's directory. It is at the top of the new server's mount, so that renaming puts its files in place. */
 export const COPY = '.perdure-copy';
+
+/** How the namespace lets movers work. A rehearsal takes the same route, so that it takes the same time. */
+export interface Route {
+  /** The source can be read only once it has stopped. */
+  readonly isOffline: boolean;
+  readonly isRoot: boolean;
+  /** A NetworkPolicy keeps movers apart. Finding that out by trying would lengthen the pause. */
+  readonly isRelayed: boolean;
+}
 
 interface Ends {
   readonly source: Source;
@@ -29,8 +44,7 @@ interface Ends {
   /** The directories of the copy and of the empty database, within that claim. */
   readonly path: string;
   readonly dataPath: string;
-  /** The source can be read only once it has stopped. */
-  readonly isOffline: boolean;
+  readonly route: Route;
 }
 
 export interface DirectoryCopy {
@@ -47,7 +61,9 @@ export async function withDirectoryCopy<T>(
   use: (copy: DirectoryCopy) => Promise<T>,
 ): Promise<T> {
   const { context, options } = run;
-  const { source, set, claim, node, isOffline } = ends;
+  const { source, set, claim, node, route } = ends;
+  const { isOffline, isRelayed } = route;
+
   const watched = withStallLimit(run);
   const readers = new Movers(watched, source.set, { ...options, isUrgent: isOffline }, null);
   const writers = new Movers(watched, set, options, null);
@@ -55,8 +71,8 @@ export async function withDirectoryCopy<T>(
   const old = { volume: 'old', claim: nameOf(source.claim), readOnly: true };
   const [root, to] = [`${VOLUMES}/old`, posix.join(VOLUMES, 'new', ends.path)];
   const from = posix.join(root, source.path);
-  const isShared = !isOffline && node === source.pod.spec.nodeName && (await writers.admit());
-  const isDirect = !isShared && context.transfer !== 'api-server';
+  const isShared = !isOffline && route.isRoot && node === source.pod.spec.nodeName && (await writers.admit());
+  const isDirect = !isShared && !isRelayed && context.transfer !== 'api-server';
   try {
     const mounts = [{ volume: 'new', claim: nameOf(claim) }, ...(isShared ? [old] : [])];
     const writer = await writers.start({ mounts, readOnly: false, node, isDirect });
@@ -65,7 +81,12 @@ export async function withDirectoryCopy<T>(
       const reader = isShared
         ? writer
         : await readers.start({ mounts: [old], readOnly: true, node: source.pod.spec.nodeName, isDirect });
-      const copy = { claim: old.claim, from: { mover: reader, path: from }, to: { mover: writer, path: to } };
+      const copy = {
+        claim: old.claim,
+        isRelayed,
+        from: { mover: reader, path: from },
+        to: { mover: writer, path: to },
+      };
       await checkRoom(copy, quantityValue(claim.status?.capacity?.storage ?? claim.spec.resources.requests.storage));
       return copy;
     };
@@ -92,4 +113,27 @@ export async function withDirectoryCopy<T>(
   } finally {
     await stopMovers(false);
   }
+}
+
+export async function planRoute(
+  run: MigrationRun,
+  source: Source,
+  claim: KubeObject,
+): Promise<{ readonly route: Route; readonly risks: readonly string[] }> {
+  const { context, options } = run;
+  const { namespace } = options;
+  const movers = new Movers(run, source.set, options, null);
+  const isRoot = await movers.admit();
+  const exclusive = await whyExclusive(context, source.claim);
+  const name = nameOf(source.pod);
+  const relocation = { member: name, claims: [claim], to: {}, isOffline: !isRoot || exclusive !== undefined };
+  const quota = await whyReaderWaits(run, movers, { name, pod: source.pod }, relocation);
+  const offline = exclusive
+    ? `all data is copied while the database is down, because ${exclusive}`
+    : quota && offlineRisk(quota);
+  const policies = await context.client.list<KubeObject>({ ...NETWORK_POLICIES, namespace }).catch(unlessForbidden);
+  const mover = { namespace, labels: { [MOVER_LABEL]: run.journal.state.token }, containers: [] };
+  const isRelayed =
+    context.transfer !== 'direct' && deniedConnection(policies?.items ?? [], mover, mover, undefined).length > 0;
+  return { route: { isOffline: Boolean(offline), isRoot, isRelayed }, risks: offline ? [offline] : [] };
 }

@@ -13,22 +13,20 @@ import { quotasIn, whyPodsExceed } from '../../custody/quota.ts';
 import type { Part } from '../../custody/swap/volume-set.ts';
 import { backupMethodOf } from '../../databases/backup-methods.ts';
 import type { Facts } from '../../databases/migration-driver.ts';
-import { Movers } from '../../movers/mover.ts';
 import { readPolicyOf } from '../../policy/reader.ts';
 import { nameOf, typed } from '../../workload/objects.ts';
 import { disowned } from '../../workload/owners.ts';
 import { exceedsQuota, scheduledJobPods } from '../../workload/pods/admit.ts';
 import { podsIn } from '../../workload/pods/claims.ts';
-import { whyExclusive } from '../../workload/pods/exclusive.ts';
 import { volumesOf } from '../../workload/volumes.ts';
 import { firstMember, isDeployment, podsOf, referenceTo } from '../../workload/workload.ts';
 import { type Run, refuse } from '../change.ts';
 import { overrule } from '../upgrade/prerequisites.ts';
-import { offlineRisk, whyReaderWaits } from '../volumes/mover-room.ts';
 import { untilAnswering } from './arrival.ts';
 import { moveFiles } from './by-files.ts';
 import { checkReachable, planServices } from './clients.ts';
 import { ask, checkEqual, checkNeeds } from './compare.ts';
+import { planRoute } from './copy.ts';
 import { type Destination, planDestination, primaryOf } from './destination.ts';
 import type { Method, MigrationRun } from './options.ts';
 import { anyLogin, checkSource, type Source } from './source.ts';
@@ -73,21 +71,6 @@ function destinationOfCopy(destination: Destination, source: Source, copy: Sourc
     existing: [],
     claim: forCopy(claim, namespace),
   };
-}
-
-async function whyOffline(run: MigrationRun, source: Source, { claim }: Destination): Promise<string | undefined> {
-  const movers = new Movers(run, source.set, run.options, null);
-  const isRoot = await movers.admit();
-  const exclusive = await whyExclusive(run.context, source.claim);
-  if (exclusive !== undefined) return `all data is copied while the database is down, because ${exclusive}`;
-  const name = nameOf(source.pod);
-  const quota = await whyReaderWaits(
-    run,
-    movers,
-    { name, pod: source.pod },
-    { member: name, claims: [claim], to: {}, isOffline: !isRoot },
-  );
-  return quota && offlineRisk(quota);
 }
 
 /** @throws OperationError if the new pods would be rejected once the old ones have stopped */
@@ -154,11 +137,11 @@ export async function toManifests(run: MigrationRun, source: Source, parts: read
   const { risks: ofServices, waitsForProbes } = await planServices(run, source, destination);
   const ofNetwork = await checkReachable(run, source, pod, destination.objects);
   await checkAdmitted(run, source, destination);
-  const offlineNote = await whyOffline(run, source, destination);
+  const { route, risks: ofRoute } = await planRoute(run, source, destination.claim);
   const policy = isDeployment(set)
     ? await readPolicyOf(run.context.client, namespace, nameOf(source.set)).catch(unlessForbidden)
     : null;
-  const shared = { isOffline: offlineNote !== undefined, waitsForProbes };
+  const shared = { route, waitsForProbes };
   return {
     to: referenceTo(set),
     step: `copy the data to a new claim ${nameOf(destination.claim)}, stop ${referenceTo(source.set)}, copy the rest, compare, and start the new ${referenceTo(set)}`,
@@ -166,7 +149,7 @@ export async function toManifests(run: MigrationRun, source: Source, parts: read
       ...destination.risks,
       ...ofServices,
       ...ofNetwork,
-      ...(offlineNote ? [offlineNote] : []),
+      ...ofRoute,
       ...(policy ? [`DataPolicy ${nameOf(policy)} cannot gate a Deployment, so only the backups follow`] : []),
     ],
     run: (within) =>

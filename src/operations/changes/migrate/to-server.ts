@@ -21,7 +21,7 @@ import { overrule } from '../upgrade/prerequisites.ts';
 import { IDLE } from '../upgrade/sort-order.ts';
 import { withStallLimit } from '../wait.ts';
 import { checkReachable, planServices } from './clients.ts';
-import { startClosedServer, TOOLS } from './closed-server.ts';
+import { startClosedServer, TOOLS, withDefaultLimits } from './closed-server.ts';
 import { ask, checkEqual, checkNeeds } from './compare.ts';
 import { checkLogins, defaultUserOf, type Reachable, rejectedBy } from './logins.ts';
 import type { Method, MigrationRun } from './options.ts';
@@ -44,7 +44,10 @@ async function load(
   const pulls = new Set(
     [spec, pod.spec].flatMap(({ imagePullSecrets = [] }) => imagePullSecrets.map(({ name = '' }) => name)),
   );
-  const set = withPod(source.set, { ...spec, imagePullSecrets: [...pulls].map((name) => ({ name })) });
+  const set = await withDefaultLimits(
+    context,
+    withPod(source.set, { ...spec, imagePullSecrets: [...pulls].map((name) => ({ name })) }),
+  );
   const server = await startClosedServer(run, {
     ...{ set, profile, claim, volume: source.parts[0]!.volume, services: [], login: anyLogin(source), isUrgent: true },
     tools: ({ volumeMounts = [], ...own }) => ({

@@ -36,6 +36,8 @@ export interface Copy {
   readonly claim: string;
   readonly from: Side;
   readonly to: Side;
+  /** The movers are known not to reach each other. */
+  readonly isRelayed?: boolean;
 }
 
 const command = ({ path }: Side, action: string, ...rest: readonly string[]): readonly string[] => [
@@ -87,7 +89,7 @@ async function send(context: Context, copy: Copy, mode: Mode, bytes: number): Pr
   const { from, to } = copy;
   const sending = { member: from.mover, command: command(from, 'send', mode) };
   const receiving = { member: to.mover, command: command(to, 'receive') };
-  if (connects.get(copy) ?? isWorthAHelper(context.transfer, bytes))
+  if (!copy.isRelayed && (connects.get(copy) ?? isWorthAHelper(context.transfer, bytes)))
     connects.set(copy, await sendDirectly(context, sending, receiving, to.mover.address, bytes));
   if (!connects.get(copy)) await relay(context, copy, sending.command, 'receive', bytes);
 }

@@ -6,12 +6,15 @@ import { isStatus } from '../../../schema/status.ts';
 import type { Context } from '../../base/context.ts';
 import { isPlaceholder, PLACEHOLDER_CLASS } from '../../base/set-identity.ts';
 import { nameOf } from '../../workload/objects.ts';
-import { isRejection } from '../../workload/pods/admit.ts';
+import { isRejection, onceQuotaAllows } from '../../workload/pods/admit.ts';
 import { claimIn } from '../../workload/pods/claims.ts';
 import { until } from '../../workload/pods/wait.ts';
 import { isClaimOfAny } from '../swap/bindings.ts';
 import { claimsIn, deleteRetained } from '../swap/rebind.ts';
 import { VOLUME_SET_LABEL, type VolumeSet } from '../swap/volume-set.ts';
+
+/** A quota still counts the claims that the swap has just deleted. */
+const QUOTA_LAG_MS = 5000;
 
 /** Takes the names of a set's claims, except those that exist. The placeholders are deleted with the set. */
 export async function holdClaimNames(
@@ -32,7 +35,7 @@ export async function holdClaimNames(
           },
         },
       );
-    await create('1Mi')
+    await onceQuotaAllows(context, namespace, { patienceMs: QUOTA_LAG_MS, isUrgent: true }, () => create('1Mi'))
       // A LimitRange may set a minimum.
       .catch((error: unknown) =>
         isRejection(error) ? create(claim.spec.resources.requests.storage) : Promise.reject(error),

@@ -1,0 +1,134 @@
+import { describe, expect, it } from 'vitest';
+import { aliasSpec } from '../../custody/migration/aliases.ts';
+import { belongingsAmong, keyOfObject } from '../../custody/migration/belongings.ts';
+import { PROFILES } from '../../databases/index.ts';
+import { descriptionIn, differencesOf, fingerprintOf, matches, whyUnequal } from './compare.ts';
+import { withPasswords } from './logins.ts';
+import { normalized, pairedParts } from './pair.ts';
+
+const profileOf = (name) => PROFILES.find((each) => each.name === name);
+const object = (kind, name, rest = {}) => ({ kind, metadata: { name }, ...rest });
+
+function workload(name, image, { component = 'primary', port = 5432, ...spec } = {}) {
+  const labels = {
+    'app.kubernetes.io/name': image,
+    'app.kubernetes.io/instance': 'r',
+    'app.kubernetes.io/component': component,
+  };
+  const env = [{ name: 'POSTGRES_PASSWORD', valueFrom: { secretKeyRef: { name, key: 'password' } } }];
+  const container = {
+    name: 'db',
+    image,
+    env,
+    ports: [{ name: 'sql', containerPort: port }],
+    volumeMounts: [{ name: 'data', mountPath: '/data' }],
+  };
+  return {
+    kind: 'StatefulSet',
+    metadata: { name, labels },
+    spec: {
+      selector: { matchLabels: { app: name } },
+      template: { metadata: { labels: { app: name } }, spec: { containers: [container] } },
+      volumeClaimTemplates: [{ metadata: { name: 'data' } }],
+      ...spec,
+    },
+  };
+}
+const part = (...args) => ({ workload: workload(...args), volume: 'data' });
+
+describe('pairing', () => {
+  const pair = (manifests, more = {}) =>
+    pairedParts(manifests, { profile: profileOf('postgresql'), to: undefined, others: [], ...more }).map(
+      (each) => each.workload.metadata.name,
+    );
+  const [db, audit] = [workload('db', 'postgres'), workload('audit', 'postgres')];
+
+  it('finds the primary and its replicas among other workloads', () => {
+    expect(pair([workload('db-read', 'postgres', { component: 'read' }), workload('cache', 'redis'), db])).toEqual([
+      'db',
+      'db-read',
+    ]);
+    expect(pair([audit, db], { others: ['sts/audit'] })).toEqual(['db']);
+    expect(pair([audit, db], { to: 'sts/db' })).toEqual(['db']);
+  });
+
+  it.each([
+    [[audit, db], {}, /Choose one with --to/],
+    [[db], { others: ['sts/db'] }, /already exists/],
+    [[workload('db', 'postgres', { volumeClaimTemplates: [] })], {}, /on no claim/],
+    [[workload('db', 'mysql')], { profile: profileOf('mariadb') }, /no StatefulSet or Deployment that runs MariaDB/],
+    [[workload('db', 'mariadb', { replicas: 2 })], { profile: profileOf('mariadb') }, /have replicas/],
+  ])('refuses case %#', (manifests, more, message) => expect(() => pair(manifests, more)).toThrow(message));
+
+  it('takes only what the database needs, and no hook', () => {
+    const hook = {
+      kind: 'Service',
+      metadata: { name: 'hook', annotations: { 'helm.sh/hook': 'test' } },
+      spec: { selector: { app: 'db' } },
+    };
+    const others = ['db', 'app'].flatMap((name) => [
+      object('Secret', name),
+      object('Service', name, { spec: { selector: { app: name } } }),
+    ]);
+    const all = normalized([hook, ...others, object('NetworkPolicy', 'deny', { spec: { podSelector: {} } })], 'shop');
+    expect(belongingsAmong(all, [part('db', 'postgres')]).map(keyOfObject)).toEqual(['Secret/db', 'Service/db']);
+  });
+});
+
+it('puts the present password into the new Secret and its URLs, and nowhere else', () => {
+  const texts = { password: 'app', user: 'app', uri: 'postgresql://app:app@db/app' };
+  const [secret] = normalized([object('Secret', 'db', { stringData: texts })], 'shop');
+  const rendered = [{ user: 'app', password: 'app', secret: { name: 'db', key: 'password' } }];
+  const { data } = withPasswords(secret, rendered, [{ user: 'app', password: 'p@$&s' }]);
+  expect(Object.values(data).map(atob)).toEqual(['p@$&s', 'app', 'postgresql://app:p%40%24%26s@db/app']);
+});
+
+describe('a former Service', () => {
+  const replaces = [part('old', 'postgres'), part('old-read', 'postgres')];
+  const own = [part('new', 'postgres', { port: 5433 }), part('new-read', 'postgres')];
+  const service = (app, targetPort = 'sql') =>
+    object('Service', app, { spec: { selector: { app }, ports: [{ port: 5432, targetPort }] } });
+
+  it('leads to the first new member only, on its own port', () =>
+    expect(aliasSpec(service('old'), { own, replaces })).toEqual({
+      selector: { app: 'new', 'statefulset.kubernetes.io/pod-name': 'new-0' },
+      ports: [{ port: 5432, targetPort: 5433 }],
+      publishNotReadyAddresses: true,
+    }));
+
+  it('leads readers to replicas that are Ready, or else to the primary', () => {
+    expect(aliasSpec(service('old-read'), { own, replaces })).toMatchObject({
+      selector: { app: 'new-read' },
+      publishNotReadyAddresses: false,
+    });
+    expect(aliasSpec(service('old-read'), { own: own.slice(0, 1), replaces }).selector.app).toBe('new');
+  });
+
+  it('stays as it is if it serves metrics', () =>
+    expect(aliasSpec(service('old', 'metrics'), { own, replaces })).toBeUndefined());
+});
+
+describe('the comparison', () => {
+  const facts = (all) => new Map(Object.entries(all));
+
+  it('names what is missing or changed, but not its value', () => {
+    const source = facts({ 'account app': 'secret', 'database shop': '' });
+    expect(whyUnequal(source, facts({ 'account app': 'secret', 'database shop': '', more: '' }))).toBeUndefined();
+    expect(whyUnequal(source, facts({ 'account app': 'secret' }))).toBe('the new server lacks database shop');
+    expect(whyUnequal(source, facts({ 'account app': 'other', 'database shop': '' }))).toBe(
+      'the new server differs in account app',
+    );
+  });
+
+  it('ignores a setting that only the restore test has changed', () =>
+    expect(differencesOf(facts({ a: '1', b: '4' }), facts({ a: '2', b: '0' }), facts({ a: '1', b: '0' }))).toEqual([
+      { setting: 'a', from: '1', to: '2' },
+    ]));
+
+  it('does not take an emptied server for the one that was compared', () => {
+    const server = (items, password = 'x') => descriptionIn(`holds\taccount default\t${password}\nitems\t${items}\n`);
+    expect([server(990), server(0), server(1000, 'y')].map((now) => matches(fingerprintOf(server(1000)), now))).toEqual(
+      [true, false, false],
+    );
+  });
+});

@@ -1,0 +1,197 @@
+// `perdure migrate` on real servers, between small manifests of our own. tests/charts has the public charts.
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { hasPostgres } from '../rig/backups/postgres.ts';
+import { startCli } from '../rig/cli.ts';
+import { type Cluster, kubectl, startCluster } from '../rig/cluster.ts';
+import { harshNamespace } from '../rig/harsh.ts';
+import { stdoutOf } from '../rig/process.ts';
+import { retry } from '../rig/waiting.ts';
+
+/** A server with its Secret and Service. A Deployment also gets its claim. */
+function server(name: string, { kind = 'StatefulSet', user, password, port, variable, env = [], ...container }) {
+  const labels = { app: name };
+  const claim = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '512Mi' } } };
+  const isSet = kind === 'StatefulSet';
+  const pod = {
+    securityContext: { runAsUser: user, runAsGroup: user, fsGroup: user },
+    volumes: isSet ? [] : [{ name: 'data', persistentVolumeClaim: { claimName: name } }],
+    containers: [
+      {
+        ...{ name: 'db', ...container, ports: [{ name, containerPort: port }] },
+        env: [...env, { name: variable, valueFrom: { secretKeyRef: { name, key: name } } }],
+        readinessProbe: { tcpSocket: { port }, periodSeconds: 1 },
+        volumeMounts: [{ name: 'data', mountPath: `/${name}` }],
+      },
+    ],
+  };
+  const own = isSet && { serviceName: name, volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: claim }] };
+  const metadata = { name };
+  return [
+    { apiVersion: 'v1', kind: 'Secret', metadata, stringData: { [name]: password } },
+    { apiVersion: 'v1', kind: 'Service', metadata, spec: { selector: labels, ports: [{ port, targetPort: name }] } },
+    ...(isSet ? [] : [{ apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata, spec: claim }]),
+    {
+      apiVersion: 'apps/v1',
+      kind,
+      metadata,
+      spec: { ...own, selector: { matchLabels: labels }, template: { metadata: { labels }, spec: pod } },
+    },
+  ];
+}
+
+const postgres = (name: string, more) =>
+  server(name, {
+    image: 'postgres:15',
+    port: 5432,
+    variable: 'POSTGRES_PASSWORD',
+    env: [{ name: 'PGDATA', value: `/${name}/in-${name}` }],
+    ...more,
+  });
+const redis = (name: string, flags: string[], more) =>
+  server(name, {
+    image: 'redis:7',
+    port: 6379,
+    variable: 'REDIS_PASSWORD',
+    args: ['redis-server', '--dir', `/${name}`, '--requirepass', '$(REDIS_PASSWORD)', ...flags],
+    ...more,
+  });
+
+const OLD = { user: 1001, password: 'present' };
+const NEW = { user: 999, password: 'generated' };
+const EXCUSES = { quota: 'tests/charts has it', network: 'tests/charts has it' };
+
+describe.skipIf(!kubectl || !hasPostgres)('migrate', { concurrent: true }, () => {
+  const store = mkdtempSync(join(tmpdir(), 'perdure-migrate-'));
+  let cluster: Cluster;
+  beforeAll(async () => {
+    cluster = await startCluster();
+  });
+  afterAll(async () => {
+    await cluster?.remove();
+    rmSync(store, { recursive: true, force: true });
+  });
+
+  async function install(namespace: string, objects) {
+    const kube = cluster.kube.in(namespace);
+    await kube.apply(...harshNamespace(namespace, objects, EXCUSES));
+    for (const { kind, metadata } of objects.filter(({ spec }) => spec?.template))
+      await kube.ok(['rollout', 'status', `${kind}/${metadata.name}`]);
+    const perdure = async (words: string[], manifests = []) => {
+      const input = harshNamespace(namespace, manifests, EXCUSES)
+        .map((each) => JSON.stringify(each))
+        .join('\n---\n');
+      return JSON.parse(
+        await stdoutOf(
+          startCli([...words, '--kubeconfig', cluster.kubeconfig, '-n', namespace, '-o', 'json'], { input }),
+        ),
+      );
+    };
+    /** Runs a client in a workload. It uses the old Service and the old password. */
+    const client = (workload: string, ...words: string[]) =>
+      retry('the old Service answers', async () =>
+        (
+          await kube.ok([
+            'exec',
+            workload,
+            '--',
+            'env',
+            'PGPASSWORD=present',
+            'REDISCLI_AUTH=present',
+            ...words,
+            '-h',
+            'old',
+          ])
+        ).trim(),
+      );
+    const sql = (workload: string, query: string, database = 'postgres') =>
+      client(workload, 'psql', '-U', 'postgres', '-d', database, '-qAtc', query);
+    return { kube, perdure, client, sql };
+  }
+
+  it('moves PostgreSQL from a Deployment to another user and layout, and goes back', async () => {
+    const { kube, perdure, sql } = await install(
+      'files',
+      postgres('old', { ...OLD, kind: 'Deployment', args: ['postgres', '-c', 'work_mem=7MB'] }),
+    );
+    await sql(
+      'deploy/old',
+      "create unlogged table orders as select generate_series(1, 500); select pg_create_physical_replication_slot('gone', true)",
+    );
+    const next = postgres('new', { ...NEW, args: ['postgres', '-c', 'max_connections=33'] });
+    const result = await perdure(['migrate', 'deploy/old', '-f', '-', '--no-backup'], next);
+    expect(result.differences).toEqual([{ setting: 'max_connections', from: '100', to: '33' }]);
+    const state =
+      "select count(*), current_setting('work_mem'), (select count(*) from pg_replication_slots) from orders";
+    expect(await sql('sts/new', state)).toBe('500|7MB|0');
+    expect(atob((await kube.json(['get', 'secret', 'new'])).data.new)).toBe('present');
+
+    await kube.ok(['delete', 'secret', 'old']);
+    const { kept } = await perdure(['volumes', 'use', result.keptVolumes[0]]);
+    expect(await sql('deploy/old', state)).toBe('500|7MB|1');
+    await expect(perdure(['volumes', 'release', kept])).rejects.toThrow(/only-copy/);
+  });
+
+  it('loads PostgreSQL into a running server, unless that has data', async () => {
+    const { kube, perdure, sql } = await install('dump', [
+      ...postgres('old', OLD),
+      ...postgres('new', { ...NEW, password: 'present' }),
+    ]);
+    const inTarget = (query: string) => kube.ok(['exec', 'new-0', '--', 'psql', '-U', 'postgres', '-c', query]);
+    const name = 'it\'s a "shop"';
+    const quoted = `"${name.replaceAll('"', '""')}"`;
+    await sql('sts/old', "create role clerk login password 'x'");
+    await sql('sts/old', `create database ${quoted} owner clerk template template0 encoding 'LATIN1' locale 'C'`);
+    const schema = `alter database ${quoted} set work_mem = '9MB'; revoke all on database ${quoted} from public;
+      create table parent (a serial); create table child (b text) inherits (parent); alter table parent add c int;
+      insert into child (b, c) values (chr(233), 7); select lo_from_bytea(0, 'large')`;
+    await sql('sts/old', schema, name);
+    const state = `select a, ascii(b), c, current_setting('work_mem'), encoding, datacl, datconnlimit, rolpassword, rolsuper
+      from child, pg_database join pg_authid r on r.oid = datdba where datname = current_database()`;
+    const before = await sql('sts/old', state, name);
+    const migrate = () => perdure(['migrate', 'sts/old', '--to=svc/new', '--no-backup']);
+
+    await inTarget('create table theirs ()');
+    await expect(migrate()).rejects.toThrow(/the target is not empty/);
+    await inTarget('drop table theirs');
+    await migrate();
+    expect(await sql('sts/new', state, name)).toBe(before);
+  });
+
+  it('undoes a move that would drop keys, and then rehearses and moves Redis', async () => {
+    const { kube, perdure, client } = await install('keys', redis('old', ['--appendonly', 'yes', '--save', ''], OLD));
+    const cli = (workload: string, line: string) => client(workload, 'sh', '-c', `redis-cli "$@" ${line}`, 'sh');
+    await cli(
+      'sts/old',
+      `eval "for i = 1, 4000 do redis.call('set', i, string.rep('x', 1000), 'ex', 9000) end redis.call('hset', 'h', 1, 2)" 0`,
+    );
+    const tooSmall = redis('new', ['--maxmemory', '3mb', '--maxmemory-policy', 'allkeys-lru'], NEW);
+    await expect(perdure(['migrate', 'sts/old', '-f', '-', '--no-backup'], tooSmall)).rejects.toThrow(/evicted keys/);
+    expect(await cli('sts/old', 'dbsize')).toBe('4001');
+
+    const schedule = {
+      store: 's3://none',
+      serviceAccountName: 'default',
+      suspend: true,
+      backup: { schedule: '0 2 * * *' },
+    };
+    await kube.apply({
+      apiVersion: 'perdure.dev/v1alpha1',
+      kind: 'BackupSchedule',
+      metadata: { name: 'old' },
+      spec: schedule,
+    });
+    const result = await perdure(
+      ['migrate', 'sts/old', '-f', '-', `--backup-to=${store}`],
+      redis('new', [], { ...NEW, kind: 'Deployment' }),
+    );
+    expect(result.risks).toContain('appendonly changes from "yes" to "no"');
+    expect(await cli('deploy/new', 'dbsize')).toBe('4001');
+    expect((await kube.json(['get', 'backupschedule', 'old'])).spec.target).toEqual({ deployment: 'new' });
+    await expect(perdure(['restore', result.backup, '--in-place'])).rejects.toThrow(/Undo the migration first/);
+    await perdure(['volumes', 'release', result.keptVolumes[0]]);
+    expect(await kube.ok(['get', 'pvc', '-o', 'name'])).toBe('persistentvolumeclaim/new\n');
+  });
+});
