@@ -164,7 +164,7 @@ describe.skipIf(!CHARTS || !IMAGES)('migrate', { concurrent: true }, () => {
 
   for (const [name, pair] of Object.entries(PAIRS))
     it(`pair ${name}`, async (test) => {
-      const [old, next] = await install(test, name, pair);
+      const [old, next] = await install(test, name, pair, pair[3]);
       await run(old, ['protect', `sts/${old.set}`, '--yes']);
       const { to, keptVolumes } = await migrate(old, next);
       const [kind, workload] = to.split('/');

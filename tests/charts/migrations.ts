@@ -184,7 +184,12 @@ export const PAIRS = {
   ],
   'mariadb-cloudpirates': [mysql('mariadb'), bitnami('mariadb'), chart('mariadb')],
   'mariadb-groundhog2k': [mysql('mariadb'), bitnami('mariadb'), chart('groundhog2k-mariadb')],
-  'mysql-groundhog2k': [mysql('mysql'), bitnami('mysql'), chart('groundhog2k-mysql')],
+  'mysql-groundhog2k': [
+    mysql('mysql'),
+    bitnami('mysql'),
+    chart('groundhog2k-mysql'),
+    { quota: 'MySQL cannot initialize a volume in the spare 384 MiB' },
+  ],
   'redis-cloudpirates': [
     redis,
     bitnami('redis', REPLICATED),

@@ -87,6 +87,19 @@ describe('a moved volume', () => {
     expect(verdict(moved(seen(STREAM, 'old')), seen(identity))).toContain(expected);
   });
 
+  it('keeps its proof when a first backup gives the same Redis process a new stream', () => {
+    const inRun = (run, id, volume) => {
+      const data = { members: [leader({ ...STREAM, id, position: 0 }, { run })], votes: false };
+      return {
+        ...seen(STREAM, volume),
+        reading: { set, data, sampled: {}, evidence: evidenceIn(set, data, undefined) },
+      };
+    };
+    const ledger = moved(inRun('first', 'a', 'old'));
+    expect(verdict(ledger, inRun('first', 'b'))).toBe('proved');
+    expect(verdict(ledger, inRun('second', 'b'))).toContain('has restarted');
+  });
+
   it('keeps its proof across a restart only if a run has watched it', () => {
     const [ledger, now] = [moved(seen(STREAM, 'old')), seen({ ...STREAM, id: 'b' })];
     expect([true, false].map((isWatched) => verdict(advanced(ledger, now, isWatched), now))).toEqual([

@@ -62,6 +62,7 @@ export function evidenceIn(set: StatefulSet, data: SetDataFacts | undefined, fil
   return {
     leaders: (considered && withHistory(considered, [], [set]).history) ?? [],
     isEmpty: leaders.length > 0 && leaders.every(isEmpty),
+    runs: leaders.flatMap(({ run }) => run ?? []),
     files,
   };
 }
@@ -74,13 +75,21 @@ const mayHaveForked = ({ term }: KnownData, { members, votes }: SetDataFacts): b
  * The ID of a replication stream ends with its leader's process, and the next leader may not name it. So an unrelated
  * stream continues the data only if this run has watched the restart.
  */
-function whyOtherStream(known: KnownData, data: SetDataFacts, isWatched: boolean): string | undefined {
+function whyOtherStream(
+  known: KnownData,
+  { runs }: Evidence,
+  data: SetDataFacts,
+  isWatched: boolean,
+): string | undefined {
   const leader = data.members.find(({ role, shard }) => role === 'leader' && shard === known.shard);
   if (!leader?.identity?.known || leader.identity.value.of !== 'stream') return undefined;
   const { id, parent, items = 0 } = leader.identity.value;
   if (hasHalved(items, known.items ?? 0))
     return `may have lost data (${leader.name} has ${items} of ${known.items} keys)`;
-  const continues = id === known.identity || (parent?.id === known.identity && parent.until >= (known.position ?? 0));
+  // A server that has never had a replica takes a new ID for its first, and a backup is one.
+  const hasBegun = known.position === 0 && parent === undefined && runs?.includes(leader.run ?? '') === true;
+  const continues =
+    hasBegun || id === known.identity || (parent?.id === known.identity && parent.until >= (known.position ?? 0));
   if (!continues && setNameOf(leader.name) !== setNameOf(known.member))
     return `may have lost data (it now has that of ${leader.name})`;
   return continues || isWatched ? undefined : unchecked(`${leader.name} has restarted, which changes its identity`);
@@ -91,7 +100,7 @@ function whyOtherData(recorded: Evidence, { set, data, evidence, sampled }: Read
   for (const known of recorded.leaders) {
     if (data === undefined || !evidence.leaders.some(({ shard }) => shard === known.shard))
       return unchecked('it no longer reports the identity of its data');
-    const stream = whyOtherStream(known, data, isWatched);
+    const stream = whyOtherStream(known, recorded, data, isWatched);
     if (stream !== undefined) return stream;
     if (!isWatched && mayHaveForked(known, data)) return 'may have lost data (it was recovered to a new timeline)';
   }

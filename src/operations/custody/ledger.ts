@@ -21,6 +21,8 @@ export interface Evidence {
   /** The identity and position of each leader. Empty if the workload reports none. */
   readonly leaders: readonly KnownData[];
   readonly isEmpty: boolean;
+  /** The `run` of each leader, which changes when it restarts. */
+  readonly runs?: readonly string[] | undefined;
   /** By member. Present where the identity does not come from the data. */
   readonly files?: Readonly<Record<string, FileSample>> | undefined;
 }

@@ -7,6 +7,7 @@ import type { KubeObject } from '../../../schema/object.ts';
 import { databaseOnly, unshared } from '../../backup/restore/isolation.ts';
 import { asMember } from '../../backup/restore/loader.ts';
 import type { Context } from '../../base/context.ts';
+import { OperationError } from '../../base/context.ts';
 import { unlessForbidden } from '../../base/reads.ts';
 import { create, removeHelper } from '../../custody/created.ts';
 import type { DataProfile } from '../../databases/profile.ts';
@@ -14,6 +15,7 @@ import { PENDING_MS } from '../../movers/mover.ts';
 import { nameOf } from '../../workload/objects.ts';
 import { admittedWithin } from '../../workload/pods/admit.ts';
 import { helperAnnotations, helperPod } from '../../workload/pods/helper-pod.ts';
+import { HelperLost } from '../../workload/pods/lost.ts';
 import { bySize } from '../../workload/pods/sizes.ts';
 import { STALL_MS } from '../../workload/pods/stall-watch.ts';
 import { runs, untilPod } from '../../workload/pods/wait.ts';
@@ -114,7 +116,9 @@ export async function startClosedServer(run: MigrationRun, spec: Spec): Promise<
   const { context, options } = run;
   const { namespace, pendingTimeoutMs: patienceMs = PENDING_MS } = options;
   const { set, profile, login, isUrgent } = spec;
-  const manifest = await admittedWithin(context, set, podsFor(spec), patienceMs, isUrgent);
+  const variants = podsFor(spec);
+  const manifest = await admittedWithin(context, set, variants, patienceMs, isUrgent);
+  const [wanted, given] = [variants[0]!, manifest].map((each) => each.spec.containers[0].resources?.limits?.memory);
   const name = nameOf(manifest);
   await create(run, { ...PODS, namespace }, manifest, { patienceMs, isUrgent });
   const member = memberOf(context, set, profile, name, manifest.spec.containers[0].name);
@@ -131,6 +135,9 @@ export async function startClosedServer(run: MigrationRun, spec: Spec): Promise<
       () => `${name} is starting. See: kubectl logs ${name} -n ${namespace}`,
     );
   };
-  await waitUntil(run, 'the server accepts connections on its address', whySilent, withinMs);
+  await waitUntil(run, 'the server accepts connections on its address', whySilent, withinMs).catch((error: unknown) => {
+    if (given === wanted || !(error instanceof OperationError) || error instanceof HelperLost) throw error;
+    throw new OperationError(`${error.message}\nTo fit a quota, it had only ${given} of memory. Raise the quota`);
+  });
   return { member, profile, pod: pod!, stop: () => removeHelper(run, namespace, name) };
 }

@@ -36,13 +36,16 @@ do $block$ begin
 exception when others then null;
 end $block$;
 -- A database records the version of its default collation since PostgreSQL 15. Reading the present one fails if the
--- image lacks the locale.
-do $block$ begin
+-- image lacks the locale, which counts as a mismatch.
+do $block$ declare checked text; own record; begin
   if current_setting('server_version_num')::int >= 150000 then
-    perform set_config('perdure.collation_mismatch', min(datname::text), true) from pg_database
-      where datallowconn and datcollversion is not null and datcollversion is distinct from pg_database_collation_actual_version(oid);
+    for own in select oid, datname, datcollversion from pg_database where datallowconn and datcollversion is not null order by 2 desc loop
+      checked := own.datname;
+      perform set_config('perdure.collation_mismatch', checked, true) where own.datcollversion is distinct from pg_database_collation_actual_version(own.oid);
+    end loop;
   end if;
-exception when others then null;
+exception when undefined_object or insufficient_privilege then null;
+  when others then perform set_config('perdure.collation_mismatch', checked, true);
 end $block$;
 with recursive server as (select pg_is_in_recovery() as standby),
 clients as (select pid, datid, usesysid, query_start, wait_event_type, wait_event from pg_stat_activity where pid <> pg_backend_pid()
