@@ -197,5 +197,10 @@ export const PAIRS = {
   ],
   'redis-valkey': [redis, bitnami('redis'), chart('valkey-io-valkey')],
   hapi: [postgres('db-postgresql', 'postgres', 'admin-pw'), chart('hapi-before', SUBCHART), chart('hapi-after')],
-  zammad: [postgres('db-postgresql', 'zammad', 'zammad'), chart('zammad-before', SUBCHART), chart('zammad-after')],
+  zammad: [
+    postgres('db-postgresql', 'zammad', 'zammad'),
+    chart('zammad-before', SUBCHART),
+    chart('zammad-after'),
+    { quota: "the application's Job would take the database's place" },
+  ],
 };
