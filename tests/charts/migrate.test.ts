@@ -200,7 +200,12 @@ describe.skipIf(!CHARTS || !IMAGES)('migrate', { concurrent: true }, () => {
       const [old, next] = await (isDump
         ? besideOperator(test, namespace)
         : install(test, namespace, [postgres(), BITNAMI, chart('groundhog2k-postgres')]));
-      await asAdmin(old, 'db-postgresql-0', 'psql -Xq -v ON_ERROR_STOP=1', readFileSync(REGRESSION, 'utf8'));
+      await asAdmin(
+        old,
+        'db-postgresql-0',
+        'psql -Xq -o /dev/null -v ON_ERROR_STOP=1',
+        readFileSync(REGRESSION, 'utf8'),
+      );
       // A load may store the rows of a table in another order.
       const dumpOf = async (pod: string) =>
         (await asAdmin(old, pod, 'PGTZ=UTC pg_dump -C regression'))

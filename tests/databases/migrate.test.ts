@@ -146,9 +146,10 @@ describe.skipIf(!kubectl || !hasPostgres)('migrate', { concurrent: true }, () =>
     await sql('sts/old', `create database ${quoted} owner clerk template template0 encoding 'LATIN1' locale 'C'`);
     const schema = `alter database ${quoted} set work_mem = '9MB'; revoke all on database ${quoted} from public;
       create table parent (a serial); create table child (b text) inherits (parent); alter table parent add c int;
-      insert into child (b, c) values (chr(233), 7); select lo_from_bytea(0, 'large')`;
+      insert into child (b, c) values (chr(233), 7); select lo_from_bytea(0, 'large');
+      create materialized view stale as select random(); alter role all set lock_timeout = '77s'`;
     await sql('sts/old', schema, name);
-    const state = `select a, ascii(b), c, current_setting('work_mem'), encoding, datacl, datconnlimit, rolpassword, rolsuper
+    const state = `select a, ascii(b), c, current_setting('work_mem'), current_setting('lock_timeout'), encoding, datacl, datconnlimit, rolpassword, rolsuper
       from child, pg_database join pg_authid r on r.oid = datdba where datname = current_database()`;
     const before = await sql('sts/old', state, name);
     const migrate = () => perdure(['migrate', 'sts/old', '--to=svc/new', '--no-backup']);
@@ -156,7 +157,7 @@ describe.skipIf(!kubectl || !hasPostgres)('migrate', { concurrent: true }, () =>
     await inTarget('create table theirs ()');
     await expect(migrate()).rejects.toThrow(/the target is not empty/);
     await inTarget('drop table theirs');
-    await migrate();
+    expect((await migrate()).warnings).toContainEqual(expect.stringContaining('public.stale gets other rows'));
     expect(await sql('sts/new', state, name)).toBe(before);
   });
 

@@ -15,6 +15,8 @@ export interface Description {
   readonly items: number;
   /** Its databases, accounts and the like, which the new server must have with the same values. */
   readonly holds: Facts;
+  /** Like `holds`, for what a load computes anew. */
+  readonly derived: Facts;
   /** The settings whose changes the user is told about. */
   readonly setting: Facts;
   /** The settings that its clients need the new server to have. */

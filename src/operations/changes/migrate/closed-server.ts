@@ -135,9 +135,17 @@ export async function startClosedServer(run: MigrationRun, spec: Spec): Promise<
       () => `${name} is starting. See: kubectl logs ${name} -n ${namespace}`,
     );
   };
-  await waitUntil(run, 'the server accepts connections on its address', whySilent, withinMs).catch((error: unknown) => {
-    if (given === wanted || !(error instanceof OperationError) || error instanceof HelperLost) throw error;
-    throw new OperationError(`${error.message}\nTo fit a quota, it had only ${given} of memory. Raise the quota`);
-  });
+  try {
+    await waitUntil(run, 'the server accepts connections on its address', whySilent, withinMs);
+  } catch (error) {
+    if (!(error instanceof OperationError) || error instanceof HelperLost) throw error;
+    // The pod is about to be deleted. Its log only adds detail, so a failure to read it is ignored.
+    const log = await context.client.logs?.({ ...member.place, tailLines: 8 }).catch(() => '');
+    const details = [
+      log?.trim() && !error.message.includes('its log') && `The end of its log:\n${log.trimEnd().replace(/^/gm, '  ')}`,
+      given !== wanted && `To fit a quota, it had only ${given} of memory`,
+    ];
+    throw new OperationError([error.message, ...details].filter(Boolean).join('\n'));
+  }
   return { member, profile, pod: pod!, stop: () => removeHelper(run, namespace, name) };
 }

@@ -24,6 +24,7 @@ export function descriptionIn(printed: string): Description {
     version: texts('version')[0] ?? '',
     items: Number(texts('items')[0] ?? 0),
     holds: facts('holds'),
+    derived: facts('derived'),
     setting: facts('setting'),
     needs: facts('needs'),
     detail: facts('detail'),
@@ -58,12 +59,28 @@ export function checkNeeds({ needs }: Description, { setting }: Description, opt
     );
 }
 
-/** `copy` is the rehearsal's source. What a restore test has turned off in it is no difference. */
-export const differencesOf = (source: Facts, target: Facts, copy = source): readonly Difference[] =>
+export const differencesOf = (source: Facts, target: Facts): readonly Difference[] =>
   [...source].flatMap(([setting, from]) => {
     const to = target.get(setting);
-    return to === undefined || to === from || to === copy.get(setting) ? [] : { setting, from, to };
+    return to === undefined || to === from ? [] : { setting, from, to };
   });
+
+/**
+ * Predicts the new server's settings from a rehearsal. A restore test turns some off in its copy, and the `migrated` copy
+ * inherits that. Those have the values of the new manifests alone, as seen in the `empty` server.
+ */
+export const expectedSettings = ({
+  source,
+  copy,
+  migrated,
+  empty,
+}: Readonly<Record<'source' | 'copy' | 'migrated' | 'empty', Facts>>): Facts =>
+  new Map(
+    [...migrated].map(([name, value]) => [
+      name,
+      copy.get(name) === source.get(name) ? value : (empty.get(name) ?? value),
+    ]),
+  );
 
 /** Stands for a server's contents in a journal, which other users may read. */
 export const fingerprintOf = ({ holds, items }: Description): string =>

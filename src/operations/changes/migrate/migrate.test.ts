@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { aliasSpec } from '../../custody/migration/aliases.ts';
 import { belongingsAmong, keyOfObject } from '../../custody/migration/belongings.ts';
 import { PROFILES } from '../../databases/index.ts';
-import { descriptionIn, differencesOf, fingerprintOf, matches, whyUnequal } from './compare.ts';
+import { descriptionIn, differencesOf, expectedSettings, fingerprintOf, matches, whyUnequal } from './compare.ts';
 import { withPasswords } from './logins.ts';
 import { normalized, pairedParts } from './pair.ts';
 
@@ -120,10 +120,17 @@ describe('the comparison', () => {
     );
   });
 
-  it('ignores a setting that only the restore test has changed', () =>
-    expect(differencesOf(facts({ a: '1', b: '4' }), facts({ a: '2', b: '0' }), facts({ a: '1', b: '0' }))).toEqual([
-      { setting: 'a', from: '1', to: '2' },
-    ]));
+  it('predicts the loss of a runtime setting, but not what the restore test has turned off', () => {
+    const source = facts({ carried: '7', runtime: 'on', workers: '4' });
+    const copy = facts({ carried: '7', runtime: 'off', workers: '0' });
+    const expected = expectedSettings({
+      source,
+      copy,
+      migrated: copy,
+      empty: facts({ carried: '1', runtime: 'off', workers: '4' }),
+    });
+    expect(differencesOf(source, expected)).toEqual([{ setting: 'runtime', from: 'on', to: 'off' }]);
+  });
 
   it('does not take an emptied server for the one that was compared', () => {
     const server = (items, password = 'x') => descriptionIn(`holds\taccount default\t${password}\nitems\t${items}\n`);

@@ -51,7 +51,7 @@ export async function rehearse(run: MigrationRun, source: Source, method: Method
     );
     result = {
       ...arrival,
-      differences: differencesOf(source.description.setting, arrival.description.setting, copy.description.setting),
+      differences: differencesOf(source.description.setting, arrival.description.setting),
     };
   };
   await runTest({

@@ -25,7 +25,7 @@ import { overrule } from '../upgrade/prerequisites.ts';
 import { untilAnswering } from './arrival.ts';
 import { moveFiles } from './by-files.ts';
 import { checkReachable, planServices } from './clients.ts';
-import { ask, checkEqual, checkNeeds } from './compare.ts';
+import { ask, checkEqual, checkNeeds, expectedSettings } from './compare.ts';
 import { planRoute } from './copy.ts';
 import { type Destination, planDestination, primaryOf } from './destination.ts';
 import type { Method, MigrationRun } from './options.ts';
@@ -158,11 +158,13 @@ export async function toManifests(run: MigrationRun, source: Source, parts: read
       const ofCopy = destinationOfCopy(destination, source, copy);
       const { holds } = await ask(copy.member, copy.driver.contents);
       const notes: string[] = [];
+      let empty: Facts = new Map();
       const arrival = await moveFiles(within, {
         ...{ ...shared, source: copy, destination: ofCopy },
         async beforeStop() {},
         // A restored copy lacks some of what can stand in the way, such as replication slots.
         async onEmpty(server, path) {
+          empty = server.description.setting;
           notes.push(...overrule((await source.driver.adoption(source, server, path)).objections, within.options));
         },
       });
@@ -172,7 +174,13 @@ export async function toManifests(run: MigrationRun, source: Source, parts: read
       );
       checkEqual(new Map(accounts), arrival.description.holds);
       checkNeeds(source.description, arrival.description, within.options);
-      return { ...arrival, notes: [...arrival.notes, ...notes] };
+      const setting = expectedSettings({
+        source: source.description.setting,
+        copy: copy.description.setting,
+        migrated: arrival.description.setting,
+        empty,
+      });
+      return { ...arrival, description: { ...arrival.description, setting }, notes: [...arrival.notes, ...notes] };
     },
   };
 }

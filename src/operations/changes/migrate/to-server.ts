@@ -31,13 +31,13 @@ import { secondsSince, stopSource } from './stop.ts';
 const DUMP = `/${TOOLS}`;
 const BUFFER_BYTES = 4 * 1024 * 1024;
 
-/** Loads the stopped source's claim into the target, and compares the two. Returns the identity of what was loaded. */
+/** Loads the stopped source's claim into the target, and compares the two. */
 async function load(
   run: MigrationRun,
   source: Source,
   claim: string,
   { member: target, container, driver, pod }: ExternalServer,
-): Promise<string> {
+): Promise<{ readonly identity: string; readonly notes: readonly string[] }> {
   const { context } = run;
   const { profile } = source;
   const { spec } = source.set.spec.template;
@@ -69,7 +69,12 @@ async function load(
   const [dumped, loaded] = await Promise.all([ask(tools, driver.dumped(DUMP)), ask(loader, driver.loaded)]);
   checkEqual(dumped.holds, loaded.holds);
   await server.stop();
-  return loaded.detail.get('identity') ?? '';
+  const changed = [...dumped.derived].flatMap(([name, value]) => (loaded.derived.get(name) === value ? [] : name));
+  const notes = changed.map(
+    (name) =>
+      `${name} gets other rows, because the load refreshes it. If you need its present rows, copy them to a table`,
+  );
+  return { identity: loaded.detail.get('identity') ?? '', notes };
 }
 
 /** Deletes the dump, and whatever was loaded but not opened. */
@@ -142,8 +147,8 @@ export async function toServer(run: MigrationRun, source: Source, service: strin
       const at = context.clock.monotonic();
       await stopWorkload(within.context, within.options.namespace, copy.set);
       try {
-        await load(within, copy, nameOf(copy.claim), server);
-        return { pauseSeconds: secondsSince(within, at), description, notes: [] };
+        const { notes } = await load(within, copy, nameOf(copy.claim), server);
+        return { pauseSeconds: secondsSince(within, at), description, notes };
       } finally {
         await discard(context, server);
       }
@@ -164,7 +169,8 @@ export async function toServer(run: MigrationRun, source: Source, service: strin
       try {
         // Once its claim is renamed, no other pod can start on the source's files.
         const kept = await swapVolumes(context, swap);
-        const identity = await load(within, source, parkedName(nameOf(source.claim), kept.id), server);
+        const { identity, notes } = await load(within, source, parkedName(nameOf(source.claim), kept.id), server);
+        for (const note of notes) context.warn(note);
         await within.journal.save({ phase: 'prepared', cutOver: { id, identity, copied: { digests: {} } } });
         for (const note of (await ask(server.member, server.driver.open)).note) context.warn(note);
       } catch (error) {

@@ -8,7 +8,7 @@ where rolcanlogin and rolpassword like 'md5%' and exists (select from pg_hba_fil
   where type <> 'local' and auth_method in ('md5', 'password', 'trust') and address not in ('127.0.0.1', '::1'));
 select 'holds', 'database ' || datname, concat_ws(' ', pg_encoding_to_char(encoding), datcollate, datctype) from pg_database where not datistemplate;
 select 'setting', name, regexp_replace(current_setting(name), '[[:cntrl:]]', ' ', 'g') from pg_settings
-where context <> 'internal' and source <> 'client'
+where context <> 'internal' and source not in ('client', 'global', 'user', 'database', 'database user')
   and name !~ '_(file|keyfile|directory|directories|conninfo|command|buffers)$|^(lc_|ssl_|log_(file|timezone)|max_stack_depth|application_name)' or name = 'shared_buffers';
 select 'setting', 'pg_hba.conf', string_agg(concat_ws(' ', type, array_to_string(database, ','), array_to_string(user_name, ','), address, auth_method), '; ')
 from pg_hba_file_rules where type <> 'local';

@@ -51,6 +51,9 @@ inspect_target() {
 dump() {
   cd "$1" || exit 1
   pg_dumpall -w --roles-only >roles.sql
+  # pg_dumpall leaves out ALTER ROLE ALL.
+  ask "select format('select pg_catalog.set_config(%L, %L, true); alter role all set %1\$s from current;', name, substr(setting, length(name) + 2))
+    from pg_db_role_setting, unnest(setconfig) setting, split_part(setting, '=', 1) name where setrole = 0 and setdatabase = 0" >all-roles.sql
   all=$(ask "select oid from pg_database where $ordinary")
   for oid in $all; do
     name=$(quoted_name "$oid") found=$(objects_in "$oid")
@@ -127,7 +130,7 @@ open_all() {
       select format('alter database %I rename to %I', datname, 'perdure_replaced_' || oid) from pg_database where oid = any ('$replaced') \\gexec"
     # The target's manager owns its superuser.
     grep -avE '^(CREATE ROLE |\\(un)?restrict )' roles.sql | grep -avF "ALTER ROLE $superuser WITH " | sed '/^GRANT /s/ GRANTED BY .*;$/;/'
-    cat open.sql
+    cat open.sql all-roles.sql
   } >transaction.sql
   rm -f status
   { if sql -d template1 -1 -f transaction.sql >/dev/null; then echo opened; else echo failed; fi >status; } &
