@@ -228,9 +228,7 @@ describe.skipIf(!CHARTS || !IMAGES)('migrate', { concurrent: true }, () => {
   it('1.5 GB with scattered writes', { concurrent: false }, async (test) => {
     const from = chart('bitnami-postgresql', { ...UNSIZED, 'primary.persistence.size': '4Gi' });
     const to = chart('postgres', { 'image.tag': '17.6-bookworm', 'persistence.size': '4Gi' });
-    const [old, next] = await install(test, 'large', [postgres(), from, to], {
-      quota: 'a copy while the source serves takes two movers',
-    });
+    const [old, next] = await install(test, 'large', [postgres(), from, to]);
     await asAdmin(old, 'db-postgresql-0', 'pgbench -i -q -s 100 -I dtGvp app');
     const updating = asAdmin(old, 'db-postgresql-0', 'pgbench -n -R 20 -T 1800 app').catch(() => {});
     await migrate(old, next);

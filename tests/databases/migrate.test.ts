@@ -134,7 +134,7 @@ describe.skipIf(!kubectl || !hasPostgres)('migrate', { concurrent: true }, () =>
     await expect(perdure(['volumes', 'release', kept])).rejects.toThrow(/only-copy/);
   });
 
-  it('loads PostgreSQL into a running server, unless that has data', async () => {
+  it('loads PostgreSQL into a running server, unless that has data or would lack some', async () => {
     const { kube, perdure, sql } = await install('dump', [
       ...postgres('old', OLD),
       ...postgres('new', { ...NEW, password: 'present' }),
@@ -157,7 +157,16 @@ describe.skipIf(!kubectl || !hasPostgres)('migrate', { concurrent: true }, () =>
     await inTarget('create table theirs ()');
     await expect(migrate()).rejects.toThrow(/the target is not empty/);
     await inTarget('drop table theirs');
-    expect((await migrate()).warnings).toContainEqual(expect.stringContaining('public.stale gets other rows'));
+    // pg_dump leaves out whatever an extension owns.
+    await sql(
+      'sts/old',
+      'create table hidden as select 1; create sequence ticket; alter extension plpgsql add table hidden; alter extension plpgsql add sequence ticket',
+    );
+    await expect(migrate()).rejects.toThrow(
+      /lacks (?=.*table postgres.public.hidden)(?=.*sequence postgres.public.ticket)/,
+    );
+    await sql('sts/old', 'alter extension plpgsql drop table hidden; alter extension plpgsql drop sequence ticket');
+    expect((await migrate()).warnings).toContainEqual(expect.stringContaining('public.stale changes'));
     expect(await sql('sts/new', state, name)).toBe(before);
   });
 

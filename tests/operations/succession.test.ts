@@ -116,6 +116,16 @@ it('admits only the same StatefulSet on the files of an orphaned member', () =>
     ]);
   }));
 
+it('recognizes an image of an unknown name by where it mounts its volume', () =>
+  withDatabase(async ({ verdict }) => {
+    const mounting = (mountPath) => {
+      const set = workload({ image: 'corp/hardened:1' });
+      set.spec.template.spec.containers[0].volumeMounts[0].mountPath = mountPath;
+      return verdict(set);
+    };
+    expect([await mounting('/var/lib/postgresql/data'), await mounting('/uploads')]).toEqual([REFUSED, 'admitted']);
+  }));
+
 it('tells a replacement from what belongs beside the database', () =>
   withDatabase(async ({ verdict, remove }) => {
     const tool = { kind: 'Deployment', claim: 'none', command: ['sleep', 'infinity'] };

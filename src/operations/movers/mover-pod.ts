@@ -6,6 +6,8 @@ import { FALLBACK_USER, helperPod, memberResources, RESTRICTED, type Resources }
 import { spreadLike } from '../workload/pods/spread.ts';
 
 export const MOVER = 'mover';
+/** The container of `MoverSpec.reader`. */
+export const READER = 'reader';
 /** Each claim is mounted below this directory, under the name of its volume in the workload's pods. */
 export const VOLUMES = '/volumes';
 export const SCRATCH = '/mover';
@@ -16,6 +18,8 @@ export const ALIVE_FILE = `${SCRATCH}/alive`;
  * within ten minutes.
  */
 const WAIT = `trap "exit 0" TERM; touch ${ALIVE_FILE}; while rm ${ALIVE_FILE}; do sleep 300 & wait $!; done`;
+const ENDED_FILE = `${SCRATCH}/ended`;
+const WAIT_FOR_MOVER = `trap "exit 0" TERM; until [ -e ${ENDED_FILE} ]; do sleep 60 & wait $!; done`;
 /** The requests are small, because a mover that runs beside a member must fit on a node that may already be full. */
 const REQUESTS = { cpu: '10m', memory: '32Mi' };
 /** Fallback limits for a quota that has no room for a second pod of the member's size. */
@@ -32,6 +36,11 @@ export interface MoverSpec {
    * False if the namespace admits only the `restricted` Pod Security level. The mover then runs as the workload's user.
    */
   readonly asRoot: boolean;
+  /**
+   * Adds a container that runs as this other workload's user, for files that only that user may read. The pod then has
+   * the groups of both workloads, and no fsGroup, which would change those files.
+   */
+  readonly reader?: StatefulSet | undefined;
   /** Whether the mover connects to a restic repository. */
   readonly reachesStore?: boolean;
   /** The node to which the volumes are attached. If absent, the scheduler chooses a node. */
@@ -116,7 +125,26 @@ export function moverPods(mover: MoverSpec): readonly KubeObject[] {
   const member = memberResources(mover.set);
   const requests = mover.placesMember ? requestsOf(mover.set) : REQUESTS;
   const least = { requests: { ...member.requests, ...REQUESTS }, limits: { ...member.limits, ...LEAST_LIMITS } };
-  return [{ requests }, { requests, limits: member.limits }, member, least].map((each) => moverPod(mover, each));
+  const unthrottled = mover.reader ? [{ requests, limits: { memory: LEAST_LIMITS.memory } }] : [];
+  return [{ requests }, { requests, limits: member.limits }, member, ...unthrottled, least].map((each) =>
+    moverPod(mover, each),
+  );
+}
+
+function withReader(mover: MoverSpec, reader: StatefulSet, container: object): object {
+  const [own, other] = [
+    securityOf({ ...mover, readOnly: true }),
+    securityOf({ ...mover, set: reader, readOnly: true }),
+  ];
+  const groups = [own, other].flatMap(({ pod }) => ('supplementalGroups' in pod ? pod.supplementalGroups : []));
+  const securityContext = { ...other.container, runAsGroup: other.pod.runAsGroup };
+  return {
+    securityContext: { ...own.pod, supplementalGroups: [...new Set(groups)] },
+    containers: [
+      { ...container, command: ['sh', '-c', `${WAIT}; touch ${ENDED_FILE}`] },
+      { ...container, name: READER, command: ['sh', '-c', WAIT_FOR_MOVER], securityContext },
+    ],
+  };
 }
 
 function moverPod(mover: MoverSpec, resources: Resources): KubeObject {
@@ -139,6 +167,7 @@ function moverPod(mover: MoverSpec, resources: Resources): KubeObject {
   };
   const spec = {
     ...{ ...placementOf(mover), securityContext: security.pod, containers: [container] },
+    ...(mover.reader && withReader(mover, mover.reader, container)),
     ...{ restartPolicy: 'Never', terminationGracePeriodSeconds: 1 },
     ...{ automountServiceAccountToken: false, enableServiceLinks: false },
     volumes: [

@@ -70,7 +70,7 @@ export async function secretsOf(access: MoverAccess | null): Promise<Secrets> {
   };
 }
 
-type Wanted = Pick<MoverSpec, 'mounts' | 'readOnly' | 'node' | 'within' | 'placesMember'>;
+type Wanted = Pick<MoverSpec, 'mounts' | 'readOnly' | 'node' | 'within' | 'placesMember' | 'reader'>;
 
 const lacksImage = ({ status }: Pod): boolean =>
   status.containerStatuses?.some(({ state }) => /Image/.test(state?.waiting?.reason ?? '')) ?? false;
@@ -214,7 +214,7 @@ export class Movers {
     const { pendingTimeoutMs: patienceMs = PENDING_MS, startTimeoutMs = START_MS, isUrgent } = this.#options;
     let isRunning = false;
     const holds = (found: Pod): boolean => {
-      isRunning = runs(MOVER)(found);
+      isRunning = (pod as unknown as Pod).spec.containers.every((each) => runs(each.name)(found));
       return isRunning || (isOptional && lacksImage(found));
     };
     try {

@@ -1,5 +1,5 @@
-// Copies the source's data directory to a directory of the new volume. Without root, each side needs a mover that runs as
-// its own user.
+// Copies the source's data directory to a directory of the new volume. Without root, each side needs a container that runs
+// as its own user.
 
 import { posix } from 'node:path';
 import type { StatefulSet } from '../../../api/generated/types/apps.ts';
@@ -12,10 +12,11 @@ import { listed } from '../../base/text.ts';
 import { flagFor } from '../../custody/risks.ts';
 import { compact } from '../../databases/shell/script.ts';
 import { Movers } from '../../movers/mover.ts';
-import { VOLUMES } from '../../movers/mover-pod.ts';
+import { READER, VOLUMES } from '../../movers/mover-pod.ts';
 import { nameOf } from '../../workload/objects.ts';
 import { MOVER_LABEL } from '../../workload/pods/claims.ts';
 import { whyExclusive } from '../../workload/pods/exclusive.ts';
+import { helperAt } from '../../workload/transfer/member.ts';
 import { type Copy, checkRoom, copyLive, finishCopy, isWhollyRead } from '../volumes/copy.ts';
 import { offlineRisk, whyReaderWaits } from '../volumes/mover-room.ts';
 import { withStallLimit } from '../wait.ts';
@@ -71,15 +72,27 @@ export async function withDirectoryCopy<T>(
   const old = { volume: 'old', claim: nameOf(source.claim), readOnly: true };
   const [root, to] = [`${VOLUMES}/old`, posix.join(VOLUMES, 'new', ends.path)];
   const from = posix.join(root, source.path);
-  const isShared = !isOffline && route.isRoot && node === source.pod.spec.nodeName && (await writers.admit());
+  const isShared = !isOffline && node === source.pod.spec.nodeName;
+  const hasReader = isShared && !(route.isRoot && (await writers.admit()));
   const isDirect = !isShared && !isRelayed && context.transfer !== 'api-server';
   try {
     const mounts = [{ volume: 'new', claim: nameOf(claim) }, ...(isShared ? [old] : [])];
-    const writer = await writers.start({ mounts, readOnly: false, node, isDirect });
+    const writer = await writers.start({
+      mounts,
+      readOnly: false,
+      node,
+      isDirect,
+      reader: hasReader ? source.set : undefined,
+    });
+    const beside = helperAt(watched.context, { ...writer.place, container: READER }, async (command) => ({
+      command,
+      secrets: {},
+    }));
+    const sharing = hasReader ? { ...writer, ...beside } : writer;
     await writer.run(call('make', to));
     const connect = async (): Promise<Copy> => {
       const reader = isShared
-        ? writer
+        ? sharing
         : await readers.start({ mounts: [old], readOnly: true, node: source.pod.spec.nodeName, isDirect });
       const copy = {
         claim: old.claim,
@@ -126,7 +139,7 @@ export async function planRoute(
   const isRoot = await movers.admit();
   const exclusive = await whyExclusive(context, source.claim);
   const name = nameOf(source.pod);
-  const relocation = { member: name, claims: [claim], to: {}, isOffline: !isRoot || exclusive !== undefined };
+  const relocation = { member: name, claims: [claim], to: {}, isOffline: exclusive !== undefined };
   const quota = await whyReaderWaits(run, movers, { name, pod: source.pod }, relocation);
   const offline = exclusive
     ? `all data is copied while the database is down, because ${exclusive}`

@@ -70,10 +70,7 @@ async function load(
   checkEqual(dumped.holds, loaded.holds);
   await server.stop();
   const changed = [...dumped.derived].flatMap(([name, value]) => (loaded.derived.get(name) === value ? [] : name));
-  const notes = changed.map(
-    (name) =>
-      `${name} gets other rows, because the load refreshes it. If you need its present rows, copy them to a table`,
-  );
+  const notes = changed.map((name) => `${name} changes, because a load builds it anew. Save what you need of it`);
   return { identity: loaded.detail.get('identity') ?? '', notes };
 }
 

@@ -5,18 +5,20 @@ import type { StatefulSet } from '../../../api/generated/types/apps.ts';
 import type { Container } from '../../../api/generated/types/core.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import type { DataLocation } from '../../base/data-policy.ts';
-import { storedAt } from '../../base/facts/lasting.ts';
+import { isWithin, storedAt } from '../../base/facts/lasting.ts';
 import { commandLine } from '../../base/facts/settings.ts';
 import type { Reason } from '../../base/reason.ts';
 import { ORIGINAL_UID_ANNOTATION } from '../../base/set-identity.ts';
+import { familiesOf, pathsOf } from '../../databases/conventions.ts';
 import { upgradeOf } from '../../databases/day-two.ts';
 import { nextDirectories } from '../../databases/directories.ts';
 import { whyImageCannotTakeOver } from '../../databases/image-change.ts';
 import { imageName } from '../../databases/image-name.ts';
+import { DATABASES } from '../../databases/index.ts';
 import { containerFor } from '../../members/select.ts';
 import { gate } from '../reasons.ts';
 import type { Traits } from './traits.ts';
-import { engineOf, isClaim, isRestoredSince, storesData, traitsOf } from './traits.ts';
+import { engineOf, isClaim, isRestoredSince, protocolOf, storesData, traitsOf } from './traits.ts';
 
 /** What was read about a recorded location when the new workload was submitted. */
 export interface Predecessor {
@@ -100,6 +102,15 @@ const isFromOperation = (set: StatefulSet, location: DataLocation): boolean =>
 export const isNamesake = (set: KubeObject, { statefulSet }: DataLocation): boolean =>
   set.kind === 'StatefulSet' && set.metadata.name === statefulSet;
 
+/** Whether an image of an unknown name has a volume where this database's images keep their data. */
+function keepsDataLike(set: StatefulSet, { volumeMounts = [] }: Container, { protocol }: DataLocation): boolean {
+  if (engineOf(set) !== undefined) return false;
+  const families = DATABASES.filter((each) => protocolOf(each) === protocol).flatMap(familiesOf);
+  // Other programs use /data and /bitnami too.
+  const usual = pathsOf(families, 'volumes').filter((path) => path.startsWith('/var/lib/'));
+  return volumeMounts.some(({ mountPath, readOnly }) => !readOnly && usual.some((path) => isWithin(mountPath, path)));
+}
+
 /** Whether `whyReplaces` may object, judging by the manifest alone. Other workloads are admitted without further reads. */
 export function mayReplace(workload: KubeObject, location: DataLocation): boolean {
   const set = workload as unknown as StatefulSet;
@@ -107,7 +118,10 @@ export function mayReplace(workload: KubeObject, location: DataLocation): boolea
   if (container === undefined || isFromOperation(set, location)) return false;
   if (isNamesake(workload, location)) return true;
   const { protocol, image } = traitsOf(set, container);
-  const isAlike = protocol === location.protocol || imageName(image).name === imageName(location.image).name;
+  const isAlike =
+    protocol === location.protocol ||
+    keepsDataLike(set, container, location) ||
+    imageName(image).name === imageName(location.image).name;
   return isAlike && storesData(set, container);
 }
 

@@ -71,7 +71,7 @@ export const governingService = cause({
         'GoverningServiceSelectsOtherPods',
         { ...names, set: name },
         (p) =>
-          `Service ${p.service} does not select the pods of ${p.set}, so member names such as ${p.hostname} do not resolve`,
+          `Service ${p.service} does not select the pods of ${p.set}, so its clients cannot reach them, and member names such as ${p.hostname} do not resolve`,
       ),
       rule: RULE,
       ways: [

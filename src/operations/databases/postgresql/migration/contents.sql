@@ -1,20 +1,27 @@
 -- Prints counts and checksums that a dump and a new major version both preserve. :label names the database.
+-- Every table gets a row. :of_extension is the kind of row for what an extension owns and does not register for dumps.
 set timezone = 'UTC'; set datestyle = 'ISO'; set intervalstyle = 'postgres'; set extra_float_digits = 3; set bytea_output = 'hex'; set lc_monetary = 'C';
 set client_encoding = 'UTF8';
--- A dump may reorder inherited columns, and has only the user's rows of an extension's table.
+-- The columns are sorted, because a dump may reorder inherited ones. If an extension's table has a filter for dumps, the
+-- extension creates the other rows anew.
 select format('set local search_path = pg_catalog, %s; select %L, %L, pg_catalog.count(*),
-    pg_catalog.sum(pg_catalog.hashtextextended(row(%s)::text collate "C", 0::bigint)) from only %s t %s',
+    pg_catalog.sum(pg_catalog.hashtextextended(row(%s)::text collate "C", 0::bigint)) from only %s %s',
   case when exists (select from pg_index where indrelid = c.oid and (indexprs is not null or indpred is not null)) then :'schemas' else 'pg_temp' end,
-  case relkind when 'm' then 'derived' else 'holds' end,
-  regexp_replace(format('%s %s.%s', case relkind when 'm' then 'materialized view' else 'table' end, :'label', c.oid::regclass), '[[:cntrl:]]', '?', 'g'),
-  (select string_agg(format('t.%I', attname), ',' order by attname) from pg_attribute where attrelid = c.oid and attnum > 0 and not attisdropped
-    and coalesce(to_json(pg_attribute) ->> 'attgenerated', '') = ''),
-  c.oid::regclass, extcondition[array_position(extconfig, c.oid)])
+  kind,
+  regexp_replace(format('%s %s.%s%s', case relkind when 'm' then 'materialized view' when 'S' then 'sequence' else 'table' end,
+    :'label', c.oid::regclass, ' of extension ' || extname), '[[:cntrl:]]', '?', 'g'),
+  case relkind when 'S' then 'last_value, is_called' else (select string_agg(quote_ident(attname), ',' order by attname) from pg_attribute
+    where attrelid = c.oid and attnum > 0 and not attisdropped and coalesce(to_json(pg_attribute) ->> 'attgenerated', '') = '') end,
+  c.oid::regclass, chosen)
 from pg_class c
 left join pg_depend d on classid = 'pg_class'::regclass and objid = c.oid and deptype = 'e'
-left join pg_extension e on e.oid = refobjid
-where c.oid >= 16384 and relkind in ('r', 'm') and relispopulated and relpersistence <> 't' and (e.oid is null or c.oid = any (extconfig)) \gexec
-select format('select ''holds'', %L, last_value, is_called from %s', regexp_replace(format('sequence %s.%s', :'label', oid::regclass), '[[:cntrl:]]', '?', 'g'), oid::regclass)
-from pg_class c where relkind = 'S' and relpersistence <> 't' and not exists (select from pg_depend where objid = c.oid and deptype = 'e') \gexec
+left join pg_extension e on e.oid = refobjid,
+  lateral (select extcondition[array_position(extconfig, c.oid)] as filter) f,
+  lateral (select case when relkind = 'm' then 'derived' when e.oid is null or filter is not null then 'holds' else :'of_extension' end, filter
+    union all select 'derived', '' where filter <> '') wanted (kind, chosen)
+where relkind in ('r', 'm', 'S') and relispopulated and relpersistence <> 't'
+  and (c.oid >= 16384 or relnamespace::regnamespace::text not in ('pg_catalog', 'information_schema')) \gexec
+select 'derived', format('the set of objects in extension %s of %s', extname, :'label'), count(*)
+from pg_extension e join pg_depend on refobjid = e.oid and deptype = 'e' and classid <> 'pg_type'::regclass group by extname;
 select 'holds', 'the large objects of ' || :'label', (select count(*) from pg_largeobject_metadata),
   sum(hashtextextended(concat_ws(' ', loid, pageno, md5(btrim(data, '\x00'))), 0)) from pg_largeobject where btrim(data, '\x00') <> '';

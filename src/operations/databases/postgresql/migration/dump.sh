@@ -29,11 +29,18 @@ count_in() {
   done
   sql -d "$address" -c "select $sum"
 }
-objects_in() { count_in "$1" pg_class pg_proc pg_namespace pg_enum; }
+# This also counts the tables of extensions, which may have the user's rows.
+objects_in() {
+  own=$(count_in "$1" pg_class pg_proc pg_namespace pg_enum) address=$(uri "$1")
+  sql -d "$address" -c "select $own + count(*) from pg_class where oid >= 16384 and relkind = 'r' and relpersistence <> 't'"
+}
 
 inspect_source() {
   found=$(objects_in "$(ask "select oid from pg_database where datname = 'template1'")")
   [ "$found" = 0 ] || row objection 'template1 has objects of its own, which would not be loaded'
+  found=$(objects_in "$(ask "select oid from pg_database where datname = 'postgres'")")
+  [ "$found" != 0 ] || ask "select 'note', 'the rights and settings of the empty database postgres are not carried over' from pg_database
+    where datname = 'postgres' and (datacl is not null or oid in (select setdatabase from pg_db_role_setting))"
   ask "select 'objection', 'a dump has no prepared transactions. Commit or roll back ' || gid from pg_prepared_xacts
     union all select 'progress', 'replication slot ' || slot_name from pg_replication_slots where slot_type = 'logical' and not temporary
     union all select 'progress', 'subscription ' || subname from pg_subscription"
@@ -68,7 +75,7 @@ dump() {
   tar -cf - -- *
 }
 
-contents() { printf '%s\n' "$CONTENTS_SQL" | sql -d "$1" -v label="$(cat "$2")"; }
+contents() { printf '%s\n' "$CONTENTS_SQL" | sql -d "$1" -v of_extension=holds -v label="$(cat "$2")"; }
 dumped() {
   cd "$1" || exit 1
   for file in *.name; do contents "$(uri "${file%.name}")" "$file"; done

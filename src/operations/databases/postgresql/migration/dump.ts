@@ -34,7 +34,7 @@ const inspect: DumpDriver['inspect'] = async (from, to) => {
       ...all('objection').map((why) => ({ why })),
       ...(all('progress').length > 0 ? [lost] : []),
     ],
-    notes: ['a load refreshes materialized views, and leaves out invalid indexes'],
+    notes: [...all('note'), 'a load refreshes materialized views, and leaves out invalid indexes'],
   };
 };
 

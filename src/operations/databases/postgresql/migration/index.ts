@@ -82,7 +82,7 @@ async function adoption(from: DescribedServer, to: DescribedServer, copy: string
 export const postgresqlMigration: MigrationDriver = {
   describe: inServer([assignAll({ SERVER_SQL: describeServer, DATABASE_SQL: describeDatabase }), describe]),
   logIn: (user, address) => shell([logIn], user, address),
-  contents: inEachDatabase(`select current_database() as label \\gset\n${CONTENTS_SQL}`),
+  contents: inEachDatabase(`select current_database() as label, 'derived' as of_extension \\gset\n${CONTENTS_SQL}`),
   adoption,
   dump: postgresqlDump,
 };
