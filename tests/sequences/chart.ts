@@ -1,7 +1,7 @@
 // The user's manifests, rendered from their values.
 
 const IMAGES = { postgresql: 'postgres:16.1', redis: 'redis:7.0.1', mariadb: 'mariadb:10.11.1', files: 'app:1.0.1' };
-const PASSWORDS = { postgresql: 'POSTGRES_PASSWORD', redis: 'REDIS_PASSWORD', mariadb: 'MARIADB_ROOT_PASSWORD' };
+export const PASSWORDS = { postgresql: 'POSTGRES_PASSWORD', redis: 'REDIS_PASSWORD', mariadb: 'MARIADB_ROOT_PASSWORD' };
 
 export const firstValues = ({ engine, replicas, isEphemeral }) => ({
   image: IMAGES[engine],
@@ -14,7 +14,7 @@ export const firstValues = ({ engine, replicas, isEphemeral }) => ({
   isEphemeral,
 });
 
-const claimSpec = ({ storageClass, size }) => ({
+export const claimSpec = ({ storageClass, size }) => ({
   accessModes: ['ReadWriteOnce'],
   storageClassName: storageClass,
   resources: { requests: { storage: size } },

@@ -15,12 +15,12 @@ const keptNames = ({ world }) =>
     .toSorted((a, b) => a.metadata.creationTimestamp.localeCompare(b.metadata.creationTimestamp))
     .map(({ metadata }) => metadata.name.slice('perdure-volumes-'.length));
 
-const restoring = (scene, name, options) => (more) => (context) =>
+export const restoring = (scene, name, options) => (more) => (context) =>
   (more.dryRun ? perdure.planRestore : perdure.restore)(
     { ...more, namespace, backup: { store: scene.store, name }, inPlace: true, ...options },
     context,
   );
-const changing = (operation, options) => (more) => (context) => operation({ ...shared, ...options, ...more }, context);
+export const changing = (operation, options) => (more) => (context) => operation({ ...shared, ...options, ...more }, context);
 
 /**
  * Returns a function from further options to the operation, so that the same command can be run again. Returns null if

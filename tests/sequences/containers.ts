@@ -18,8 +18,8 @@ const NO_SIGNAL = new AbortController().signal;
 const LEASE_MS = 60_000;
 const DATA = '/data';
 const OMISSION = 'missing\ttable sessions\tit is unlogged\n';
-const model = (...words) => ['model', ...words];
-const sha256 = (text) => createHash('sha256').update(text).digest('hex');
+export const model = (...words) => ['model', ...words];
+export const sha256 = (text) => createHash('sha256').update(text).digest('hex');
 const WIPE = 'rm -rf {} +';
 
 function peek(input) {
@@ -113,7 +113,7 @@ export class Containers {
     return '';
   }
 
-  #mover(pod, script, args, input, process) {
+  mover(pod, script, args, input, process) {
     const { database } = this;
     const at = (path) => {
       const { volumeMounts } = pod.spec.containers[0];
@@ -168,10 +168,10 @@ export class Containers {
     return `identity ${volume.data.id}\n`;
   }
 
-  #answer(pod, words, input, process) {
+  answer(pod, words, input, process) {
     // A login from a Secret wraps the command, and takes the first two lines of its input.
     if (words[2]?.startsWith('IFS= read -r user'))
-      return this.#answer(pod, words.slice(4), input.split('\n').slice(2).join('\n'), process);
+      return this.answer(pod, words.slice(4), input.split('\n').slice(2).join('\n'), process);
     const command = words.slice(words.findIndex((word) => word !== 'env' && !/^PERDURE_\w+=/.test(word)));
     const [program, , script = '', , ...args] = command;
     const { name } = pod.metadata;
@@ -179,7 +179,7 @@ export class Containers {
     if (program === 'touch') return '';
     if (args[0] === 'activity')
       return `task 1 S 0 ${this.#isSlow ? 100 * this.database.world.clock.monotonic() : 0} 0\n`;
-    if (name.endsWith('-mover')) return this.#mover(pod, script, args, input, process);
+    if (name.endsWith('-mover')) return this.mover(pod, script, args, input, process);
     if (name.endsWith('-upgrade')) return this.#converter(pod, script);
     const [verb, ...rest] = args;
     if (verb === 'shut-down') return this.database.shutDown(this.member(pod)) ?? 'stopped\n';
@@ -254,14 +254,14 @@ export class Containers {
       throw new Error('command terminated with exit code 1');
     }
     if (command.at(-1) !== 'perdure') {
-      const printed = this.#answer(pod, command, input?.read()?.toString() ?? '', process) ?? '';
+      const printed = this.answer(pod, command, input?.read()?.toString() ?? '', process) ?? '';
       return void output?.write(printed + (command.join().includes(END_OF_OUTPUT) ? END_OF_OUTPUT : ''));
     }
     if (peek(input).includes('keep-log')) return this.#keepLog(this.member(pod), { input, output, signal });
     const { words, data } = await readRequest(input);
     signal.throwIfAborted();
     const [, tag, direction, ...inner] = words;
-    const printed = this.#answer(pod, inner, data, process) ?? '';
+    const printed = this.answer(pod, inner, data, process) ?? '';
     const measured = direction === 'in' ? data : printed;
     if (direction === 'out') await new Promise((resolve) => output?.write(Buffer.from(measured), resolve));
     const size = `size ${measured.split('\n').length - 1} ${Buffer.byteLength(measured)}`;

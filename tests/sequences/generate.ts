@@ -266,7 +266,7 @@ export const INTERRUPTED = ['move', 'restore', 'upgrade'].map((command) => ({
   steps: [{ command, pick: 2, fault: { kind: 'interrupt', after: 'create pods/', powersOff: true, withinMs: 20_000 } }],
 }));
 
-const upTo = (count) => Array.from({ length: count }, (_, at) => at + 1);
+export const upTo = (count) => Array.from({ length: count }, (_, at) => at + 1);
 const TERMINAL_WRITES = 9;
 const EVICTED_AFTER_MS = [0, 300, 700, 1500, 3000];
 

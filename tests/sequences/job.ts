@@ -2,7 +2,6 @@
 import { JOBS } from '../../src/client/resources.ts';
 import { inCluster } from '../../src/operations/jobs/in-cluster.ts';
 import { runJob } from '../../src/operations/jobs/run.ts';
-import { commandOf } from './commands.ts';
 import { NAMESPACE as namespace } from './database.ts';
 import { Process } from './process.ts';
 
@@ -39,7 +38,7 @@ async function runPods(sequence, step, place, request, work) {
 
 export async function runAsJob(sequence, step) {
   const { scene, oracle, unfinished } = sequence;
-  const call = commandOf(step, scene);
+  const call = sequence.callOf(step);
   const work = (more, context) => call(more)(context);
   const request = { operation: step.command.replace('overwrite', 'restore'), namespace, options: { name: 'db' } };
   const job = () => named(scene, 'batch/jobs', 'perdure-')[0]?.metadata;

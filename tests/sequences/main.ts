@@ -4,6 +4,8 @@ import { setImmediate } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { asJobs, COMMANDS as CHANGES, FAULTY_JOBS, generate, INTERRUPTED, KILLED_UPGRADES } from './generate.ts';
 import { generateHistory, HISTORY_COMMANDS } from './history/generate.ts';
+import { generateMigration, KILLED_MIGRATIONS, MIGRATION_COMMANDS } from './migration/generate.ts';
+import { runMigration } from './migration/run.ts';
 import { PLANTED } from './planted.mjs';
 import FOUND_AT from './planted-seeds.json' with { type: 'json' };
 import REGRESSIONS from './regressions.json' with { type: 'json' };
@@ -19,6 +21,8 @@ const { values: options } = parseArgs({
     'keep-going': { type: 'boolean' },
     'no-shrink': { type: 'boolean' },
     history: { type: 'boolean' },
+    migrations: { type: 'boolean' },
+    stride: { type: 'string', default: '1' },
     jobs: { type: 'boolean' },
     'job-faults': { type: 'string' },
     written: { type: 'string' },
@@ -30,7 +34,11 @@ const trace = options.trace ? console.log : undefined;
 if (!options.replay) Error.stackTraceLimit = 0;
 const bug = options.plant && PLANTED[options.plant];
 const isHistory = options.history || /hasLog/.test(options.replay ?? bug?.needs.source);
-const COMMANDS = isHistory ? HISTORY_COMMANDS : CHANGES;
+const isMigration = options.migrations || /migrates/.test(options.replay ?? bug?.needs.source);
+const [COMMANDS, draw, run] = isMigration
+  ? [MIGRATION_COMMANDS, generateMigration, runMigration]
+  : isHistory ? [HISTORY_COMMANDS, generateHistory, runSequence] : [CHANGES, generate, runSequence];
+const isOfMode = ({ setup }) => Boolean(setup.hasLog) === isHistory && Boolean(setup.migrates) === isMigration;
 const STATUSES = ['completed', 'refused', 'failed', 'killed'];
 const counts = Object.fromEntries(
   COMMANDS.map((each) => [each, Object.fromEntries(STATUSES.map((status) => [status, 0]))]),
@@ -48,7 +56,7 @@ function count(outcomes) {
 const seeds =
   options.only?.split(',').map(Number) ??
   Array.from({ length: Number(options.seeds) }, (_, at) => Number(options.first) + at);
-const generated = seeds.map((seed) => (isHistory ? generateHistory(seed) : generate(seed)));
+const generated = seeds.map((seed) => draw(seed));
 
 const jobsWith = (pattern) => FAULTY_JOBS.filter(({ title }) => pattern.test(title));
 const SAMPLE_OF_JOBS = /"nth":1,"afterMs":(0|300)}|restore.*"at":(4|50)}/;
@@ -61,19 +69,19 @@ function chosen() {
   if (bug) {
     const recorded = generated.filter(({ seed }) => seed === FOUND_AT[options.plant]);
     return [...new Set([...recorded, ...REGRESSIONS, ...generated])].filter((each) =>
-      bug.needs.test(JSON.stringify(each)),
+      Boolean(each.setup.migrates) === isMigration && bug.needs.test(JSON.stringify(each)),
     );
   }
-  const written = [...REGRESSIONS, ...INTERRUPTED, ...KILLED_UPGRADES, ...jobsWith(SAMPLE_OF_JOBS)].filter(
-    ({ setup }) => Boolean(setup.hasLog) === isHistory,
-  );
+  const kills = KILLED_MIGRATIONS.filter((_, at) => (at + 1) % Number(options.stride) === 0);
+  const written = [...REGRESSIONS, ...INTERRUPTED, ...KILLED_UPGRADES, ...kills, ...jobsWith(SAMPLE_OF_JOBS)].filter(
+isOfMode  );
   if (options.written) return written.filter(({ title }) => new RegExp(options.written).test(title));
   return options.only || options.first !== '1' ? generated : [...written, ...generated];
 }
 
 for (const sequence of chosen()) {
   const lines = [];
-  const { outcomes, violation } = await runSequence(
+  const { outcomes, violation } = await run(
     sequence,
     options.replay ? trace : trace && ((line) => lines.push(line)),
   );
@@ -89,10 +97,10 @@ for (const sequence of chosen()) {
   console.log(
     `${sequence.title ?? `seed ${sequence.seed}`}: ${violation.message} [${[command, ...troubles].join(', ')}]`,
   );
-  const shortest = options.replay || options['no-shrink'] ? sequence : await shrink(sequence, violation.rule);
+  const shortest = options.replay || options['no-shrink'] ? sequence : await shrink(sequence, violation.rule, run);
   console.log(`  --replay '${JSON.stringify(shortest, (_, value) => (value === false ? undefined : value))}'`);
   if (shortest === sequence) trace?.(lines.join('\n'));
-  else if (trace) await runSequence(shortest, trace);
+  else if (trace) await run(shortest, trace);
   if (!options['keep-going']) break;
 }
 

@@ -188,6 +188,31 @@ export class Oracle {
     if (hasPermissions) this.fail('left-behind', `the Job of ${command} still has its permissions`);
   }
 
+  // The rules of migrations. A stray database is one that started empty, in the place of the real one.
+
+  /** Takes the servers that accept clients' writes now. One is `isUnguarded` if nothing could keep the user from starting it. */
+  takeWrites(servers) {
+    const names = servers.filter(({ isUnguarded }) => !isUnguarded).map(({ name }) => name);
+    if (names.length > 1) this.fail('two-databases', `${names.join(' and ')} take writes`);
+  }
+
+  /** A stray database has taken a write. Only the user may start one, and only where Perdure cannot prevent it. */
+  strayServes(name, { isUnguarded, isDuringSwap }) {
+    if (!isUnguarded && !isDuringSwap) this.fail('empty-database', `${name} started empty, and takes writes`);
+  }
+
+  /** A command has put the volume of a stray database with writes among the kept volumes `name`. */
+  strayKept(command, name, { isNamed }) {
+    if (!isNamed) this.fail('out-of-service', `${command} does not say that ${name} keeps acknowledged writes`);
+  }
+
+  /** A command has reported that the `wanted` chart serves, with at least these writes. */
+  arrived(command, { wanted, writes }, { chart, rows }) {
+    if (chart !== wanted) this.fail('false-success', `${command} succeeded, but ${chart} serves instead of ${wanted}`);
+    const lacking = writes.filter((write) => this.#owed.has(write) && !rows.includes(write));
+    if (lacking.length > 0) this.fail('false-success', `${command} succeeded without ${some(lacking)}`);
+  }
+
   // The rules of backups and the log. Times are in milliseconds, and a window or failover has `from` and `until`.
 
   /** A time inside a reported window was asked for. */

@@ -127,6 +127,7 @@ export class Process {
   }
 
   #print(progress) {
+    if (progress.kind === 'step') this.currentStep = progress.step;
     if (progress.kind === 'warning' && progress.reason) this.codes.push(progress.reason);
     const text = progress.message ?? progress.reason ?? progress.description;
     if (text === undefined || text === this.output.at(-1)) return;

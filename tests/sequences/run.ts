@@ -10,9 +10,9 @@ import { askWhy } from './why.ts';
 const SETTLE_MS = 45_000;
 const PAUSE_MS = 60_000;
 const RECOVERY_RUNS = 8;
-const CAUSES = { restore: 'restore', overwrite: 'restore', use: 'use' };
+export const CAUSES = { restore: 'restore', overwrite: 'restore', use: 'use' };
 /** After this long without an answer, a command's journal counts as abandoned. */
-const SILENCE_MS = 13_000;
+export const SILENCE_MS = 13_000;
 const WATCH_MS = 20_000;
 /** A user kills a command that has run for this long. */
 const PATIENCE_MS = 12 * 60_000;
@@ -20,7 +20,7 @@ const PATIENCE_MS = 12 * 60_000;
 const HARMFUL = ['reinstall', 'delete-claim', 'come-back-empty'];
 const LOSES_MEMORY = ['volatile-data', 'dropped-files', 'side-effects'];
 
-function troubleOf({ fault }) {
+export function troubleOf({ fault }) {
   if (fault === undefined) return undefined;
   return fault.kind === 'hang' ? `hung-${fault.place}` : (fault.action ?? fault.kind);
 }
@@ -28,7 +28,7 @@ function troubleOf({ fault }) {
 /** Whether a command that meets this fault still has the API server, its lock and its objects to itself. */
 const leavesControl = (fault) => fault === undefined || fault.kind === 'hang' || TROUBLES.includes(fault.action);
 
-class Sequence {
+export class Sequence {
   outcomes = [];
   /** The commands that were killed or failed, and have not completed since. */
   unfinished = [];
@@ -88,7 +88,7 @@ class Sequence {
   }
 
   /** Runs a process, and judges how long it keeps a member down. */
-  async #watched(process, operation, isJudged) {
+  async watched(process, operation, isJudged) {
     const { scene, oracle } = this;
     const { clock } = scene.world;
     const { command } = process.step;
@@ -157,7 +157,7 @@ class Sequence {
     if (options.accept?.includes('data-loss')) oracle.lossEnded();
     database.hasStaleReader = false;
     const isAlone = !this.isCrowded && !scene.isUserDeleting && this.unfinished.length === 0;
-    const { status, result } = await this.#watched(
+    const { status, result } = await this.watched(
       process,
       call(options),
       isAlone && leavesControl(fault) && !scene.isMemberHeld,
@@ -188,7 +188,11 @@ class Sequence {
     return { status, process };
   }
 
-  async command(step, call = commandOf(step, this.scene)) {
+  callOf(step) {
+    return commandOf(step, this.scene);
+  }
+
+  async command(step, call = this.callOf(step)) {
     if (call === null) return { status: 'skipped' };
     let outcome = await this.execute(step, call);
     let options = {};
@@ -291,19 +295,19 @@ export async function runSequence({ seed, setup, steps }, trace = undefined) {
 }
 
 /** Drops steps, faults and parts of the set-up, for as long as the same rule is violated. */
-export async function shrink(sequence, rule) {
+export async function shrink(sequence, rule, run = runSequence) {
   const { setup, steps } = sequence;
   const simpler = [
     ...steps.map((_, at) => ({ steps: steps.toSpliced(at, 1) })).reverse(),
     ...steps.flatMap(({ fault, ...step }, at) => (fault ? { steps: steps.with(at, step) } : [])),
     ...Object.keys(setup).flatMap((key) =>
-      setup[key] === true && key !== 'hasLog' ? { setup: { ...setup, [key]: false } } : [],
+      setup[key] === true && !['hasLog', 'migrates'].includes(key) ? { setup: { ...setup, [key]: false } } : [],
     ),
   ];
   for (const change of simpler) {
     const candidate = { ...sequence, ...change };
-    const { violation } = await runSequence(candidate);
-    if (violation?.rule === rule) return shrink(candidate, rule);
+    const { violation } = await run(candidate);
+    if (violation?.rule === rule) return shrink(candidate, rule, run);
   }
   return sequence;
 }

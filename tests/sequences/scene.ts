@@ -21,7 +21,7 @@ import { Surroundings, TROUBLES } from './surroundings.ts';
 const { PODS, STATEFUL_SETS, SECRETS, PERSISTENT_VOLUME_CLAIMS: CLAIMS } = resources;
 const here = (resource) => ({ ...resource, namespace: NAMESPACE });
 /** A user's request may be rejected, for example by a DataPolicy or because a field is immutable. */
-const attempt = (request) => request.catch(() => null);
+export const attempt = (request) => request.catch(() => null);
 
 export class Scene {
   store = new MemoryBackupStore();
@@ -37,10 +37,13 @@ export class Scene {
   hasOwnImage = false;
   #backups = new WeakMap();
 
-  static async start(seed, setup, trace, more = {}) {
-    const model = setup.hasLog ? logged : { useModelProfile, Database, Containers };
+  get model() {
+    return this.setup.hasLog ? logged : { useModelProfile, Database, Containers };
+  }
+
+  static async start(seed, setup, trace, more = {}, scene = new Scene()) {
+    const { model } = Object.assign(scene, { setup, trace, releases: [firstValues(setup)] });
     model.useModelProfile(setup);
-    const scene = Object.assign(new Scene(), { setup, trace, releases: [firstValues(setup)] });
     const database = new model.Database(setup);
     const oracle = new Oracle(() => [...database.copies(), ...scene.#backedUp()]);
     const outside = {
@@ -65,7 +68,7 @@ export class Scene {
     if (trace)
       world.journal.on(
         ({ kind, container, exitCode = '' }) =>
-          /^db(-read)?-\d$/.test(container?.pod) && trace(`    ${container.pod} ${kind} ${exitCode}`),
+          container && trace(`    ${container.pod} ${kind} ${exitCode}`),
       );
     world.journal.on((entry) => entry.kind === 'write' && scene.#written(entry.event.key));
     return scene;
@@ -79,8 +82,8 @@ export class Scene {
     for (const [path, bytes] of this.store.files) {
       if (!this.store.files.has(path.replace(/\/.*/, '/backup.yaml'))) continue;
       if (!this.#backups.has(bytes))
-        this.#backups.set(bytes, /"rows":(\[[\d,]*\])/.exec(bytes.toString())?.[1] ?? '[]');
-      yield JSON.parse(this.#backups.get(bytes));
+        this.#backups.set(bytes, bytes.toString().match(/(?<="rows":)\[[\d,]*\]/g) ?? []);
+      for (const rows of this.#backups.get(bytes)) yield JSON.parse(rows);
     }
   }
 
@@ -130,10 +133,10 @@ export class Scene {
     return true;
   }
 
-  apply(object, { dryRun = false } = {}) {
+  apply(object, { dryRun = false, force = true } = {}) {
     const isNamespaced = !['StorageClass', 'CustomResourceDefinition'].includes(object.kind);
     const target = targetOf({ ...object, metadata: isNamespaced ? { namespace: NAMESPACE } : {} });
-    const options = { fieldManager: 'helm', force: true, dryRun };
+    const options = { fieldManager: 'helm', force, dryRun };
     return this.world.client.patch(target, object.metadata.name, 'apply', object, undefined, options);
   }
 
@@ -185,7 +188,7 @@ export class Scene {
     await this.pass(2000);
     this.database.fill();
     this.hasOwnImage = false;
-    if (this.setup.hasPolicy) await this.#addPolicy();
+    if (this.setup.hasPolicy) await this.addPolicy();
   }
 
   /** Applies the chart as Helm does. The Services change only if the StatefulSet is accepted. */
@@ -202,7 +205,7 @@ export class Scene {
     await this.applyServices(values.label);
   }
 
-  async #addPolicy() {
+  async addPolicy(name = 'db') {
     const { clock, client } = this.world;
     if (this.controller === undefined) {
       await this.apply(DATA_POLICY_CRD);
@@ -214,7 +217,7 @@ export class Scene {
       this.controller = new DataPolicies({ client: local, informers, clock, transport, events: NO_EVENTS });
       await this.controller.start();
     }
-    const policy = { apiVersion: 'perdure.dev/v1alpha1', kind: 'DataPolicy', metadata: { name: 'db' }, spec: {} };
+    const policy = { apiVersion: 'perdure.dev/v1alpha1', kind: 'DataPolicy', metadata: { name }, spec: {} };
     await attempt(client.create(here(DATA_POLICIES), policy));
     await this.pass(2000);
   }
@@ -302,7 +305,7 @@ export class Scene {
         this.isSecretEdited = true;
         return attempt(client.patch(here(SECRETS), 'db', 'merge', { stringData: { password: 'first' } }));
       case 'add-policy':
-        return this.setup.engine === 'files' ? undefined : this.#addPolicy();
+        return this.setup.engine === 'files' ? undefined : this.addPolicy();
       case 'remove-policy':
         oracle.lossEnded();
         return attempt(client.delete(here(DATA_POLICIES), 'db'));

@@ -16,17 +16,10 @@ function deletedBy(command, { database }) {
   });
 }
 
-/** Returns the command that ends the unfinished operation, as `commandIn` does, if `why` gives one. */
-export async function askWhy(scene) {
-  const { database, oracle } = scene;
-  const claim = claimOf('db-0', scene.setup);
-  const hasSet = database.object('apps/statefulsets', 'db') !== null;
-  const subjects = [hasSet && 'sts/db', database.object('core/persistentvolumeclaims', claim) && `pvc/${claim}`];
-  const isUnfinished = () =>
-    ['change', 'restore'].some((each) => database.object('core/configmaps', `perdure-${each}-db`));
-  const wasUnfinished = isUnfinished();
+/** Returns the reason codes for these subjects, and the command lines that end unfinished operations. */
+export async function explainAll(scene, subjects) {
   const findings = [];
-  for (const subject of subjects.filter(Boolean)) {
+  for (const subject of subjects) {
     const { result } = await new Process(scene, { command: 'why' }).run((context) =>
       explain({ subject, namespace }, context),
     );
@@ -37,8 +30,21 @@ export async function askWhy(scene) {
       `  why: ${says}${ways.flatMap(({ commands }) => commands.map((each) => `\n    $ ${each}`)).join('')}`,
     );
   const commandsOf = (some) => some.flatMap(({ ways }) => ways.flatMap(({ commands }) => commands));
-  for (const command of commandsOf(findings)) oracle.advised(command, deletedBy(command, scene));
-  if (hasSet && wasUnfinished && isUnfinished()) oracle.explained(findings.map(({ reason }) => reason));
+  for (const command of commandsOf(findings)) scene.oracle.advised(command, deletedBy(command, scene));
   const advice = commandsOf(findings.filter(({ reason }) => reason === 'OperationUnfinished'));
+  return { codes: findings.map(({ reason }) => reason), advice };
+}
+
+/** Returns the command that ends the unfinished operation, as `commandIn` does, if `why` gives one. */
+export async function askWhy(scene) {
+  const { database, oracle } = scene;
+  const claim = claimOf('db-0', scene.setup);
+  const hasSet = database.object('apps/statefulsets', 'db') !== null;
+  const subjects = [hasSet && 'sts/db', database.object('core/persistentvolumeclaims', claim) && `pvc/${claim}`];
+  const isUnfinished = () =>
+    ['change', 'restore'].some((each) => database.object('core/configmaps', `perdure-${each}-db`));
+  const wasUnfinished = isUnfinished();
+  const { codes, advice } = await explainAll(scene, subjects.filter(Boolean));
+  if (hasSet && wasUnfinished && isUnfinished()) oracle.explained(codes);
   return advice.map((line) => commandIn(line, scene)).find(Boolean);
 }
