@@ -7,6 +7,7 @@ import { mayDestroy, upholdsProofs, withoutSupport, withRewindNoted } from '../c
 import type { VolumesOptions } from '../custody/kept-volumes.ts';
 import { locked, unmount } from '../custody/kept-volumes.ts';
 import { readLedger, updateLedger } from '../custody/ledger.ts';
+import { checkNoPodWaits } from '../custody/migration/placeholders.ts';
 import { successorText } from '../custody/migration/sides.ts';
 import type { Permit } from '../custody/permits.ts';
 import { lossAccepted, superseded } from '../custody/permits.ts';
@@ -114,6 +115,7 @@ export function releaseVolumes(
         `a swap of the volumes of ${referenceTo(typed(set.workload))} is unfinished. Run that command again, or undo it: ${commandFor('use', unfinished.outgoing)}`,
       );
     const permit = await permitFor(context, set, options, abandoned);
+    await checkNoPodWaits(context, set);
     await unmount(context, set);
     await withdrawSupport(context, set);
     return { deleted: await releaseSet(context, set, permit), warnings: context.warnings };

@@ -21,7 +21,7 @@ import {
   unmount,
   type VolumesOptions,
 } from './kept-volumes.ts';
-import { checkNotMigrated } from './migration/sides.ts';
+import { checkNoSuccessor, checkNotMigrated } from './migration/sides.ts';
 import { accepting, accepts, flagFor } from './risks.ts';
 import { confirmServing } from './swap/confirm.ts';
 import { warnOfImmutableFields, warnOfNamedClaims } from './swap/immutable-fields.ts';
@@ -115,6 +115,7 @@ async function putIntoService({ context, set, sets, takeOver, commit }: Locked, 
     return void (await startReplicaSets(context, namespace, workload));
   }
   checkNotMigrated(sets, replacedIn(set), set);
+  if (!set.migration && !isSwapping(set, sets)) await checkNoSuccessor(context, namespace, set.workload);
   await checkUse(context, set, options, isSwapping(set, sets));
   await unmount(context, set);
   await takeOver();

@@ -1,3 +1,4 @@
+import { deepEqual } from '../../base/json.ts';
 import type { Cause, Found } from '../base/cause.ts';
 import { isReadOnly } from '../base/commands.ts';
 import { policyOf } from '../base/facts/policy.ts';
@@ -9,6 +10,7 @@ import { type Subject, sameSubject, subjectKey, subjectOf } from '../base/subjec
 import { World } from '../base/world.ts';
 import { DATA_CAUSES } from './causes/data-problems.ts';
 import { CAUSES, SUBJECT_CAUSES } from './causes/index.ts';
+import { operationsWithoutSet } from './causes/unfinished-operation.ts';
 import { coverageOf, setsAbout } from './coverage.ts';
 import { evidenceOf } from './evidence.ts';
 import { isPrecaution, withDataEffects } from './fix-effect.ts';
@@ -191,7 +193,12 @@ export function analyse(
     // Drop `service-broken` from a namespace overview, where it would repeat the findings about the Service itself.
     .filter(({ cause }) => cause !== 'service-broken')
     .filter(({ cause, subject: { kind } }) => kind !== 'PersistentVolumeClaim' || !REPORTED_BY_SET.includes(cause));
-  return { roots: content, findings: withMore(unhealthy, content, world, more) };
+  const unreported = operationsWithoutSet(world).filter(
+    (each) =>
+      each.subject.namespace === subject.name &&
+      !unhealthy.some(({ reason, params }) => reason === each.reason && deepEqual(params, each.params)),
+  );
+  return { roots: content, findings: withMore([...unreported, ...unhealthy], content, world, more) };
 }
 
 /**

@@ -10,7 +10,7 @@ import { nullIfMissing, unlessForbidden } from '../../base/reads.ts';
 import { namesOf, shellQuote } from '../../base/text.ts';
 import { isMarked } from '../../custody/created.ts';
 import type { FoundJournal } from '../../custody/journal.ts';
-import { checkNotMigrated } from '../../custody/migration/sides.ts';
+import { checkNoSuccessor, checkNotMigrated } from '../../custody/migration/sides.ts';
 import type { Recovery, Remains } from '../../custody/recover.ts';
 import { recover } from '../../custody/recover.ts';
 import { withSwapLock } from '../../custody/swap/lock.ts';
@@ -118,6 +118,7 @@ export async function abandonedSwap(
   const listing = setsIn(context, namespace);
   const sets = (await (state.swap ? listing : listing.catch(unlessForbidden))) ?? [];
   checkNotMigrated(sets, set);
+  if (inPlace && journal === null) await checkNoSuccessor(context, namespace, set);
   const unfinished = unfinishedSwap(sets, nameOf(set));
   if (state.swap === undefined && unfinished === undefined) return undefined;
   if (!inPlace)

@@ -3,6 +3,7 @@
 import { rfc3339Micro } from '../../../base/time.ts';
 import { isMarked } from '../../custody/created.ts';
 import { holdClaimNames } from '../../custody/migration/placeholders.ts';
+import { withOrigin } from '../../custody/migration/sides.ts';
 import { retain } from '../../custody/swap/rebind.ts';
 import { stopWorkload } from '../../custody/swap/stop.ts';
 import { newSetId, recordOutgoing } from '../../custody/swap/swap.ts';
@@ -35,6 +36,7 @@ export async function stopSource(run: MigrationRun, source: Source, given: Incom
   const replaces = source.parts.map((part) => ({ ...part, workload: detached(part.workload) }));
   const incoming: VolumeSet = {
     ...{ ...given, namespace, templates: [], isUnused: true },
+    bindings: given.bindings.map((each) => withOrigin(each, source.set, source.claim)),
     createdAt: rfc3339Micro(context.clock.now()),
     reason: `migrated from ${referenceTo(source.set)}`,
     migration: { ...given.migration, replaces },

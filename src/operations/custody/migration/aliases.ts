@@ -19,7 +19,7 @@ import { firstLabels, firstMemberLabel, keyOfObject } from './belongings.ts';
 
 /** Marks such a Service if it came with the former workload's chart. Its value is the name of the kept volumes. */
 const ALIAS_ANNOTATION = 'perdure.dev/kept-with';
-const KEPT = { 'helm.sh/resource-policy': 'keep', 'argocd.argoproj.io/sync-options': 'Prune=false' };
+export const KEPT = { 'helm.sh/resource-policy': 'keep', 'argocd.argoproj.io/sync-options': 'Prune=false' };
 
 /** Where a Service sends its clients. */
 export interface Backend {

@@ -3,15 +3,17 @@
 
 import { PERSISTENT_VOLUME_CLAIMS } from '../../../client/resources.ts';
 import { isStatus } from '../../../schema/status.ts';
-import type { Context } from '../../base/context.ts';
+import { type Context, OperationError } from '../../base/context.ts';
 import { isPlaceholder, PLACEHOLDER_CLASS } from '../../base/set-identity.ts';
 import { nameOf } from '../../workload/objects.ts';
 import { isRejection, onceQuotaAllows } from '../../workload/pods/admit.ts';
-import { claimIn } from '../../workload/pods/claims.ts';
+import { claimIn, podsIn } from '../../workload/pods/claims.ts';
 import { until } from '../../workload/pods/wait.ts';
 import { isClaimOfAny } from '../swap/bindings.ts';
 import { claimsIn, deleteRetained } from '../swap/rebind.ts';
-import { VOLUME_SET_LABEL, type VolumeSet } from '../swap/volume-set.ts';
+import { holdersOf } from '../swap/stop.ts';
+import { commandFor, VOLUME_SET_LABEL, type VolumeSet } from '../swap/volume-set.ts';
+import { KEPT } from './aliases.ts';
 
 /** A quota still counts the claims that the swap has just deleted. */
 const QUOTA_LAG_MS = 5000;
@@ -22,7 +24,7 @@ export async function holdClaimNames(
   { namespace, id, bindings, migration }: VolumeSet,
 ): Promise<void> {
   for (const { claim } of bindings.filter((each) => !isClaimOfAny(migration?.replaces ?? [], nameOf(each.claim)))) {
-    const metadata = { name: nameOf(claim), labels: { [VOLUME_SET_LABEL]: id } };
+    const metadata = { name: nameOf(claim), labels: { [VOLUME_SET_LABEL]: id }, annotations: KEPT };
     const create = (storage: string): Promise<unknown> =>
       context.client.create(
         { ...PERSISTENT_VOLUME_CLAIMS, namespace },
@@ -48,6 +50,19 @@ export async function holdClaimNames(
         else if (!isStatus(error, 'AlreadyExists')) throw error;
       });
   }
+}
+
+/** @throws OperationError if a pod would start empty once this set's placeholders are gone */
+export async function checkNoPodWaits(context: Context, set: VolumeSet): Promise<void> {
+  if (set.migration === undefined) return;
+  const placeholders = (await claimsIn(context, set.namespace)).filter(
+    (each) => isPlaceholder(each) && each.metadata.labels?.[VOLUME_SET_LABEL] === set.id,
+  );
+  const [pod] = holdersOf(placeholders.map(nameOf), await podsIn(context, set.namespace));
+  if (pod !== undefined)
+    throw new OperationError(
+      `nothing was changed: pod ${nameOf(pod)} waits for these volumes, and would start empty without them. Apply the manifests of the database in service, or return to these volumes: ${commandFor('use', set)}`,
+    );
 }
 
 /** Deletes the placeholders that would keep this set's own workloads from starting. */

@@ -7,9 +7,21 @@ import { configuredIn } from '../../databases/directories.ts';
 import { imageName } from '../../databases/image-name.ts';
 import { containerFor } from '../../members/select.ts';
 import { liveVersionOf, nameOf, typed } from '../../workload/objects.ts';
+import { podsIn } from '../../workload/pods/claims.ts';
 import { volumesOf } from '../../workload/volumes.ts';
-import { referenceTo } from '../../workload/workload.ts';
-import { commandFor, replacedIn, unfinishedSwap, type VolumeSet } from '../swap/volume-set.ts';
+import { firstMember, referenceTo } from '../../workload/workload.ts';
+import { claimsIn } from '../swap/rebind.ts';
+import { holdersOf } from '../swap/stop.ts';
+import {
+  type Binding,
+  commandFor,
+  replacedIn,
+  setsIn,
+  unfinishedSwap,
+  updateSet,
+  VOLUME_SET_LABEL,
+  type VolumeSet,
+} from '../swap/volume-set.ts';
 
 function layoutOf(workload: KubeObject): unknown {
   const set = typed(workload);
@@ -53,6 +65,48 @@ export function checkNotMigrated(sets: readonly VolumeSet[], workload: KubeObjec
     throw new OperationError(
       `nothing was changed: this data is from before the database was migrated to ${successorText(kept)}. Undo the migration first: ${commandFor('use', kept)}`,
     );
+}
+
+/** Lists the workloads that a claim's data has been migrated from. It outlasts their kept volumes. */
+const ORIGINS_ANNOTATION = 'perdure.dev/migrated-from';
+
+const originsOf = ({ metadata }: KubeObject): readonly string[] =>
+  metadata.annotations?.[ORIGINS_ANNOTATION]?.split(',') ?? [];
+
+/** Notes on a new claim that its data comes from this workload and its `former` claim. */
+export function withOrigin({ claim, volume }: Binding, workload: KubeObject, former: KubeObject): Binding {
+  const origins = new Set([...originsOf(former), referenceTo(typed(workload))]);
+  const annotations = { ...claim.metadata.annotations, [ORIGINS_ANNOTATION]: [...origins].join() };
+  return { claim: { ...claim, metadata: { ...claim.metadata, annotations } }, volume };
+}
+
+/** @throws OperationError if this workload's database now runs under another name, or on another claim */
+export async function checkNoSuccessor(context: Context, namespace: string, workload: KubeObject): Promise<void> {
+  const set = typed(workload);
+  const claim = (await claimsIn(context, namespace)).find(
+    (each) => originsOf(each).includes(referenceTo(set)) && !each.metadata.labels?.[VOLUME_SET_LABEL],
+  );
+  if (claim === undefined) return;
+  const hasClaim = volumesOf(set, firstMember(set)).some(
+    (each) => each.persistentVolumeClaim?.claimName === nameOf(claim),
+  );
+  const live = await liveVersionOf(context, namespace, workload);
+  const isInService = live !== null && hasSameLayout(live, workload);
+  const isUnused = hasClaim && holdersOf([nameOf(claim)], await podsIn(context, namespace)).length === 0;
+  if (!isInService && !isUnused)
+    throw new OperationError(
+      `nothing was changed: this data is from before ${referenceTo(set)} was migrated, and cannot replace the database on claim ${nameOf(claim)}. To read it, restore a backup into another namespace`,
+    );
+}
+
+/** Before a set is released, the older sets that would replace its workloads get its successor to replace instead. */
+export async function passOnSuccessor(context: Context, released: VolumeSet): Promise<void> {
+  const { replaces, external } = released.migration!;
+  for (const set of await setsIn(context, released.namespace)) {
+    const { migration, createdAt } = set;
+    if (migration?.replaces[0] && createdAt < released.createdAt && hasSameLayout(replacedIn(set), released.workload))
+      await updateSet(context, set, { migration: { ...migration, replaces, external } });
+  }
 }
 
 /** The workloads that a migration to this set replaces, as far as they exist and have other names than its own. */

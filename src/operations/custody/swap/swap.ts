@@ -24,7 +24,7 @@ import { deleteClaim } from '../effects.ts';
 import { updateLedger } from '../ledger.ts';
 import { deleteAliases } from '../migration/aliases.ts';
 import { freeClaimNames, holdClaimNames } from '../migration/placeholders.ts';
-import { hasSameLayout, liveRivals } from '../migration/sides.ts';
+import { hasSameLayout, liveRivals, passOnSuccessor } from '../migration/sides.ts';
 import { departureFor, startSide } from '../migration/switch.ts';
 import type { Permit } from '../permits.ts';
 import { neverServed } from '../permits.ts';
@@ -189,6 +189,7 @@ export async function releaseSet(
       withStates(ledger, names, undefined),
     );
     await deleteAliases(context, set);
+    await passOnSuccessor(context, set);
   }
   await forgetSet(context, set);
   for (const { name, reclaimPolicy } of set.bindings.flatMap(({ volume }) => volume ?? []))

@@ -59,22 +59,23 @@ function foundFor(operation: Operation, namespace: string, world: World): Found 
 }
 
 /** Findings about the StatefulSets that an interrupted operation has deleted, and not yet created again. */
-export function missingSets(world: World): readonly Finding[] {
+export const missingSets = (world: World): readonly Finding[] =>
+  operationsWithoutSet(world).filter(({ severity }) => severity === 'blocks');
+
+/** The interrupted operations that no StatefulSet reports. A migration's may be gone for good, or be a Deployment. */
+export function operationsWithoutSet(world: World): readonly Finding[] {
   const { beside = [] } = world.observed;
   const journals = beside.filter(({ metadata }) => metadata.name?.startsWith('perdure-'));
   return [...new Set(journals.map(({ metadata }) => metadata.namespace ?? ''))].flatMap((namespace) =>
     operationsIn(namespace, world)
-      .filter(
-        ({ workload, isRunning, isDisruptive }) =>
-          isDisruptive && !isRunning && !world.statefulSet(namespace, workload),
-      )
+      .filter(({ workload, isRunning }) => !isRunning && !world.statefulSet(namespace, workload))
       .map((operation) => {
         const { says, ways = [] } = foundFor(operation, namespace, world);
         const subject = { kind: 'StatefulSet', namespace, name: operation.workload } as const;
         return {
           cause: 'unfinished-operation',
           subject,
-          severity: 'blocks',
+          severity: operation.isDisruptive ? 'blocks' : 'warning',
           reason: says.reason,
           params: says.params,
           says: says.message,
