@@ -20,7 +20,8 @@ export const restoring = (scene, name, options) => (more) => (context) =>
     { ...more, namespace, backup: { store: scene.store, name }, inPlace: true, ...options },
     context,
   );
-export const changing = (operation, options) => (more) => (context) => operation({ ...shared, ...options, ...more }, context);
+export const changing = (operation, options) => (more) => (context) =>
+  operation({ ...shared, ...options, ...more }, context);
 
 /**
  * Returns a function from further options to the operation, so that the same command can be run again. Returns null if

@@ -37,7 +37,9 @@ const isHistory = options.history || /hasLog/.test(options.replay ?? bug?.needs.
 const isMigration = options.migrations || /migrates/.test(options.replay ?? bug?.needs.source);
 const [COMMANDS, draw, run] = isMigration
   ? [MIGRATION_COMMANDS, generateMigration, runMigration]
-  : isHistory ? [HISTORY_COMMANDS, generateHistory, runSequence] : [CHANGES, generate, runSequence];
+  : isHistory
+    ? [HISTORY_COMMANDS, generateHistory, runSequence]
+    : [CHANGES, generate, runSequence];
 const isOfMode = ({ setup }) => Boolean(setup.hasLog) === isHistory && Boolean(setup.migrates) === isMigration;
 const STATUSES = ['completed', 'refused', 'failed', 'killed'];
 const counts = Object.fromEntries(
@@ -68,23 +70,21 @@ function chosen() {
   // Skipping the seeds that cannot reach a planted bug saves time, and does not change which seed finds it.
   if (bug) {
     const recorded = generated.filter(({ seed }) => seed === FOUND_AT[options.plant]);
-    return [...new Set([...recorded, ...REGRESSIONS, ...generated])].filter((each) =>
-      Boolean(each.setup.migrates) === isMigration && bug.needs.test(JSON.stringify(each)),
+    return [...new Set([...recorded, ...REGRESSIONS, ...generated])].filter(
+      (each) => Boolean(each.setup.migrates) === isMigration && bug.needs.test(JSON.stringify(each)),
     );
   }
   const kills = KILLED_MIGRATIONS.filter((_, at) => (at + 1) % Number(options.stride) === 0);
   const written = [...REGRESSIONS, ...INTERRUPTED, ...KILLED_UPGRADES, ...kills, ...jobsWith(SAMPLE_OF_JOBS)].filter(
-isOfMode  );
+    isOfMode,
+  );
   if (options.written) return written.filter(({ title }) => new RegExp(options.written).test(title));
   return options.only || options.first !== '1' ? generated : [...written, ...generated];
 }
 
 for (const sequence of chosen()) {
   const lines = [];
-  const { outcomes, violation } = await run(
-    sequence,
-    options.replay ? trace : trace && ((line) => lines.push(line)),
-  );
+  const { outcomes, violation } = await run(sequence, options.replay ? trace : trace && ((line) => lines.push(line)));
   count(outcomes);
   // Virtual time never yields to the event loop, and weak references keep their targets until it does.
   await setImmediate();

@@ -67,8 +67,7 @@ export class Scene {
     database.attach(world, oracle);
     if (trace)
       world.journal.on(
-        ({ kind, container, exitCode = '' }) =>
-          container && trace(`    ${container.pod} ${kind} ${exitCode}`),
+        ({ kind, container, exitCode = '' }) => container && trace(`    ${container.pod} ${kind} ${exitCode}`),
       );
     world.journal.on((entry) => entry.kind === 'write' && scene.#written(entry.event.key));
     return scene;
@@ -81,8 +80,7 @@ export class Scene {
   *#backedUp() {
     for (const [path, bytes] of this.store.files) {
       if (!this.store.files.has(path.replace(/\/.*/, '/backup.yaml'))) continue;
-      if (!this.#backups.has(bytes))
-        this.#backups.set(bytes, bytes.toString().match(/(?<="rows":)\[[\d,]*\]/g) ?? []);
+      if (!this.#backups.has(bytes)) this.#backups.set(bytes, bytes.toString().match(/(?<="rows":)\[[\d,]*\]/g) ?? []);
       for (const rows of this.#backups.get(bytes)) yield JSON.parse(rows);
     }
   }

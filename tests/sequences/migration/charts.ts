@@ -14,7 +14,16 @@ export const chartOf = (workload) => settingOf(workload.spec.template.spec, 'CHA
 
 export function namesOf(chart, setup) {
   const named = (differs) => NAMES[differs ? chart : 'first'];
-  if (chart === EXTERNAL) return { name: chart, kind: 'StatefulSet', volume: 'data', claim: `data-${chart}-0`, service: chart, secret: chart, label: chart };
+  if (chart === EXTERNAL)
+    return {
+      name: chart,
+      kind: 'StatefulSet',
+      volume: 'data',
+      claim: `data-${chart}-0`,
+      service: chart,
+      secret: chart,
+      label: chart,
+    };
   const isDeployment = chart === 'second' ? setup.toDeployment : setup.fromDeployment;
   const name = named(setup.renames);
   const volume = setup.renamesClaim ? `${chart}-data` : 'data';
@@ -45,7 +54,7 @@ export function render(chart, setup, storageClass = 'fast') {
     metadata: { name: ofName, labels: { ...labelsOf(component), 'helm.sh/chart': chart } },
     ...fields,
   });
-  const storage = claimSpec({ storageClass, size: '4096Mi' });
+  const storageIn = (ofClass) => claimSpec({ storageClass: ofClass, size: '4096Mi' });
   const part = (component, suffix) => {
     const labels = labelsOf(component);
     const container = {
@@ -64,22 +73,32 @@ export function render(chart, setup, storageClass = 'fast') {
     const ofSet = {
       serviceName: service + suffix,
       persistentVolumeClaimRetentionPolicy: { whenDeleted: setup.deletesClaims ? 'Delete' : 'Retain' },
-      ...(!hasOwnClaim && { volumeClaimTemplates: [{ metadata: { name: volume }, spec: storage }] }),
+      ...(!hasOwnClaim && {
+        volumeClaimTemplates: [{ metadata: { name: volume }, spec: storageIn(suffix ? 'fast' : storageClass) }],
+      }),
     };
     const spec = {
       replicas: 1,
       selector: { matchLabels: labels },
-      template: { metadata: { labels }, spec: { terminationGracePeriodSeconds: 5, containers: [container], ...volumes } },
+      template: {
+        metadata: { labels },
+        spec: { terminationGracePeriodSeconds: 5, containers: [container], ...volumes },
+      },
       ...(kind === 'Deployment' ? { strategy: { type: 'Recreate' } } : ofSet),
     };
     return [
-      object('Service', service + suffix, { spec: { selector: labels, ports: [{ port: 5432 }] } }, component),
+      object(
+        'Service',
+        service + suffix,
+        { spec: { selector: labels, ports: [{ port: engine === 'redis' ? 6379 : 5432 }] } },
+        component,
+      ),
       object(kind, name + suffix, { spec }, component),
     ];
   };
   return [
     object('Secret', secret, { data: { password: btoa('first') } }),
-    ...(hasOwnClaim ? [object('PersistentVolumeClaim', claim, { spec: storage })] : []),
+    ...(hasOwnClaim ? [object('PersistentVolumeClaim', claim, { spec: storageIn(storageClass) })] : []),
     ...part('primary', ''),
     ...(hasReaders ? part('read', '-read') : []),
   ];

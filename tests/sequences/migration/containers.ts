@@ -93,7 +93,9 @@ export class MigratingContainers extends Containers {
       case 'recovered':
         return '';
       case 'outside':
-        return Object.keys(at(path).volume.directories).filter((each) => each !== at(inner).directory).join('\n');
+        return Object.keys(at(path).volume.directories)
+          .filter((each) => each !== at(inner).directory)
+          .join('\n');
       case 'copy':
         this.#write(pod, to, JSON.parse(this.#read(pod, path))).isUnverified = true;
         return '';

@@ -43,12 +43,22 @@ function drawFault(random, command) {
   const moment = random.chance(0.5)
     ? { at: random.int(1, WRITES[command]) }
     : { after: random.pick(TURNING_POINTS), nth: random.pick([1, 1, 2]) };
-  const kind = among(random, { kill: 8, action: 5, interrupt: 2, 'lose-response': 2, 'evict-helpers': 1, pause: 1, node: 1 });
+  const kind = among(random, {
+    kill: 8,
+    action: 5,
+    interrupt: 2,
+    'lose-response': 2,
+    'evict-helpers': 1,
+    pause: 1,
+    node: 1,
+  });
   const fault = { kind, ...moment, followsWhy: random.chance(0.6) };
   if (kind === 'action') return { ...fault, ...drawAction(random) };
-  if (kind === 'node') return { ...fault, kind: 'action', action: random.pick(['reboot', 'power-off']), pick: random.int(0, 5) };
+  if (kind === 'node')
+    return { ...fault, kind: 'action', action: random.pick(['reboot', 'power-off']), pick: random.int(0, 5) };
   if (kind === 'pause') return { ...fault, rivalKilledAt: random.chance(0.5) ? random.int(1, 30) : undefined };
-  if (kind === 'evict-helpers') return { kind, after: 'create pods/', nth: random.int(1, 5), afterMs: random.int(0, 2000) };
+  if (kind === 'evict-helpers')
+    return { kind, after: 'create pods/', nth: random.int(1, 5), afterMs: random.int(0, 2000) };
   return { ...fault, ...(kind === 'kill' && random.chance(0.7) && { next: drawAction(random) }) };
 }
 
@@ -95,9 +105,15 @@ export const KILLED_MIGRATIONS = Object.entries(ROUTES).flatMap(([route, [differ
   const release = setup.leavesFrom ? [] : [step('release')];
   return [
     ...killed('a migration', upTo(there), (fault) => [step('migrate', { fault }), ...release]),
-    ...killed('the way back from a migration', upTo(back), (fault) => [step('migrate'), { action: 'apply-new' }, step('use', { fault })]),
-    ...killed('the Job of a migration', upTo(there + 3 * JOB_STRIDE).filter((at) => at % JOB_STRIDE === 0), (fault) => [
-      step('migrate', { fault, inCluster: true }),
+    ...killed('the way back from a migration', upTo(back), (fault) => [
+      step('migrate'),
+      { action: 'apply-new' },
+      step('use', { fault }),
     ]),
+    ...killed(
+      'the Job of a migration',
+      upTo(there + 3 * JOB_STRIDE).filter((at) => at % JOB_STRIDE === 0),
+      (fault) => [step('migrate', { fault, inCluster: true })],
+    ),
   ];
 });

@@ -19,7 +19,8 @@ class Migration extends Sequence {
   #reported = new Set();
 
   act(step) {
-    for (const process of this.scene.running) process.isOvertaken ||= process.currentStep === 'check' || process.currentStep === undefined;
+    for (const process of this.scene.running)
+      process.isOvertaken ||= process.currentStep === 'check' || process.currentStep === undefined;
     return this.scene.act(step);
   }
 
@@ -29,7 +30,8 @@ class Migration extends Sequence {
     const { home, kept, setup } = scene;
     if (command === 'restore') return ['restore', restoring(scene, 'db', { safetyCopy: pick % 2 === 0 })];
     if (command === 'migrate') {
-      if (!isRerun && scene.lock === undefined && home && scene.after(home)) scene.route = { from: home, to: scene.after(home) };
+      if (!isRerun && scene.lock === undefined && home && scene.after(home))
+        scene.route = { from: home, to: scene.after(home) };
       const { from, to } = scene.route;
       const { name, kind } = scene.names(from);
       const target = to === EXTERNAL ? { to: `svc/${to}` } : { manifests: render(to, setup) };
@@ -52,13 +54,21 @@ class Migration extends Sequence {
     if (set === undefined) return [];
     const line = `volumes ${command} ${set.name} `;
     if (command === 'release') return [line, changing(perdure.releaseVolumes, { name: set.name, store: scene.store })];
-    return [line, changing(perdure.useVolumes, { name: set.name }), { wanted: chartOf(set.workload), writes: [...dataOf(set).rows] }];
+    return [
+      line,
+      changing(perdure.useVolumes, { name: set.name }),
+      { wanted: chartOf(set.workload), writes: [...dataOf(set).rows] },
+    ];
   }
 
   callOf(step) {
     const [line, call, goal] = this.#plan(step);
     if (call === undefined) return null;
-    this.#issued.push({ line: `perdure ${line}`, step: { command: step.command }, call: Object.assign(call, { goal }) });
+    this.#issued.push({
+      line: `perdure ${line}`,
+      step: { command: step.command },
+      call: Object.assign(call, { goal }),
+    });
     return call;
   }
 
@@ -72,7 +82,9 @@ class Migration extends Sequence {
   #judgeStrays(command, result) {
     const printed = JSON.stringify([this.output, result]);
     const hasStrayWrites = ({ volume }) =>
-      Object.values(this.database.volumes.get(volume?.name)?.directories ?? {}).some(({ stray, rows }) => stray && rows.length > 0);
+      Object.values(this.database.volumes.get(volume?.name)?.directories ?? {}).some(
+        ({ stray, rows }) => stray && rows.length > 0,
+      );
     for (const { name, bindings } of this.scene.kept) {
       if (this.#reported.has(name) || !bindings.some(hasStrayWrites)) continue;
       this.#reported.add(name);
@@ -85,7 +97,8 @@ class Migration extends Sequence {
     const { command, fault } = step;
     scene.trace?.(`${command} (${step.pick}) ${JSON.stringify(options)}`);
     oracle.circumstances = { command, troubles: [...scene.surroundings.troubles, troubleOf(step)].filter(Boolean) };
-    const isCalm = oracle.circumstances.troubles.length === 0 && !scene.lock && !scene.isMisapplied && scene.whyNotWhole() === null;
+    const isCalm =
+      oracle.circumstances.troubles.length === 0 && !scene.lock && !scene.isMisapplied && scene.whyNotWhole() === null;
     const beside = [];
     const process = new Process(scene, step, this.injector(fault, step, call, beside));
     process.acceptsRisks = Object.keys(options).length > 0;
@@ -157,7 +170,9 @@ class Migration extends Sequence {
       await this.#followWhy();
       await this.settle();
     }
-    oracle.recovered({ obstacle: scene.lock ? `${scene.lock} blocks later commands` : scene.isSwapping && 'a swap is unfinished' });
+    oracle.recovered({
+      obstacle: scene.lock ? `${scene.lock} blocks later commands` : scene.isSwapping && 'a swap is unfinished',
+    });
     await scene.correct();
     if (scene.hasDeletedData || oracle.violation) return;
     await scene.until(() => scene.whyNotWhole() === null, 4 * SETTLE_MS);

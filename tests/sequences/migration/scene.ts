@@ -27,7 +27,8 @@ export class MigrationScene extends Scene {
   }
 
   names = (chart) => namesOf(chart, this.setup);
-  after = (chart) => (chart === EXTERNAL ? undefined : chart === this.setup.leavesFrom ? EXTERNAL : CHARTS[CHARTS.indexOf(chart) + 1]);
+  after = (chart) =>
+    chart === EXTERNAL ? undefined : chart === this.setup.leavesFrom ? EXTERNAL : CHARTS[CHARTS.indexOf(chart) + 1];
 
   live(object) {
     const { group, resource } = addressOf(object);
@@ -79,7 +80,8 @@ export class MigrationScene extends Scene {
     for (const name of ['fast', 'cheap']) await this.apply(storageClass(name, setup));
     if (setup.leavesFrom) for (const each of render(EXTERNAL, setup)) await this.apply(each);
     const rejection = await this.helm('first');
-    if (!(await this.until(() => this.whyNotWhole() === null, 60_000))) throw new Error(`it did not start: ${rejection}`);
+    if (!(await this.until(() => this.whyNotWhole() === null, 60_000)))
+      throw new Error(`it did not start: ${rejection}`);
     await this.pass(2000);
     if (setup.hasPolicy) await this.act({ action: 'add-policy' });
   }
@@ -91,7 +93,8 @@ export class MigrationScene extends Scene {
     if (serving === undefined || database.isStopping(serving)) return 'clients do not reach the database';
     if (writable.length > 1) return 'clients reach two databases';
     const { name, service, hasReaders } = this.names(serving.chart);
-    if (database.behind(database.object('core/services', service)).length === 0) return `Service ${service} leads nowhere`;
+    if (database.behind(database.object('core/services', service)).length === 0)
+      return `Service ${service} leads nowhere`;
     database.sync();
     return hasReaders && !database.servers.get(`${name}-read-0`)?.isLinked ? 'the read replica is missing' : null;
   }
@@ -101,7 +104,10 @@ export class MigrationScene extends Scene {
     const chart = live.metadata.labels?.['helm.sh/chart'];
     if (chart === undefined) return;
     const { name, claim, hasOwnClaim } = this.names(chart);
-    const takesClaim = !hasOwnClaim && live.metadata.name === name && live.spec?.persistentVolumeClaimRetentionPolicy?.whenDeleted === 'Delete';
+    const takesClaim =
+      !hasOwnClaim &&
+      live.metadata.name === name &&
+      live.spec?.persistentVolumeClaimRetentionPolicy?.whenDeleted === 'Delete';
     const volume = (takesClaim || live.kind === 'PersistentVolumeClaim') && this.database.volumeIn(claim);
     const stored = this.database.all('core/persistentvolumes').find(({ metadata }) => metadata.name === volume?.key);
     if (stored?.spec.persistentVolumeReclaimPolicy !== 'Delete' || this.workload(chart)?.spec.replicas === 0) return;
@@ -121,7 +127,7 @@ export class MigrationScene extends Scene {
       await this.apply(each, { force }).then(
         () => this.#release.set(keyOf(each), each),
         ({ message }) => {
-          rejection ??= message;
+          rejection ??= message.split('\n')[0].slice(0, 160);
         },
       );
     this.trace?.(`  helm applies the ${chart} chart: ${rejection ?? 'done'}`);
@@ -142,9 +148,14 @@ export class MigrationScene extends Scene {
   #isGuarded(chart) {
     const { home, database } = this;
     const source = home && this.workload(home);
-    const isProtected = database.all('perdure.dev/datapolicies').some(({ metadata, spec }) => (spec.sets ?? [metadata.name]).includes(source?.metadata.name));
+    const isProtected = database
+      .all('perdure.dev/datapolicies')
+      .some(({ metadata, spec }) => (spec.sets ?? [metadata.name]).includes(source?.metadata.name));
     if (isProtected && source.kind === 'StatefulSet' && this.lock === undefined && !this.isMisapplied) return true;
-    const isKept = this.kept.some(({ workload, migration, isUnused }) => migration && chartOf(workload) === chart && !(isUnused && source?.spec.replicas));
+    const isKept = this.kept.some(
+      ({ workload, migration, isUnused }) =>
+        migration && chartOf(workload) === chart && !(isUnused && source?.spec.replicas),
+    );
     return isKept && (home === undefined || this.names(home).claim !== this.names(chart).claim);
   }
 
@@ -161,7 +172,11 @@ export class MigrationScene extends Scene {
   async act(step) {
     const { action } = step;
     const scale = (live, replicas) =>
-      attempt(this.world.client.patch(addressOf(live), live.metadata.name, 'merge', { spec: { replicas } }, undefined, { fieldManager: 'helm' }));
+      attempt(
+        this.world.client.patch(addressOf(live), live.metadata.name, 'merge', { spec: { replicas } }, undefined, {
+          fieldManager: 'helm',
+        }),
+      );
     if (!/^(apply|scale|start|add)-/.test(action)) return super.act(step);
     this.trace?.(action);
     if (action.startsWith('apply-')) return this.#applyChart(this.route[action === 'apply-new' ? 'to' : 'from']);
