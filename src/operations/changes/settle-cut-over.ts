@@ -14,7 +14,7 @@ import { neverServed } from '../custody/permits.ts';
 import { type Remains, recover } from '../custody/recover.ts';
 import { accepts } from '../custody/risks.ts';
 import { exchangesOf } from '../custody/swap/bindings.ts';
-import { isCommitted } from '../custody/swap/run-swap.ts';
+import { isCommitted, withoutLost } from '../custody/swap/run-swap.ts';
 import { isMeantFor, releaseSet, swapVolumes, undoSwap } from '../custody/swap/swap.ts';
 import {
   commandFor,
@@ -166,7 +166,9 @@ async function endSwap(run: Run, incoming: VolumeSet, outgoing: VolumeSet | unde
   for (const pod of created.filter(({ target }) => target.resource === 'pods'))
     await deleteIfMarked(context, pod, token);
   let replacement: Remains['replacement'] = incoming.isUnused ? 'invalid' : 'used';
-  if (outgoing !== undefined)
+  // Helm deletes a claim that leaves its chart, so a rollback may have left only the old volumes.
+  const isDeleted = volumeNames(incoming).length > 0 && volumeNames(await withoutLost(context, incoming)).length === 0;
+  if (outgoing !== undefined && !isDeleted)
     replacement = phase === 'committed' ? 'valid' : await convertedData(run, { incoming, outgoing }, state!);
   const recovery = recover({ phase }, { isWanted: true, replacement, isDisplaced: outgoing !== undefined });
   if (recovery === 'finish') return startNewVersion(run, { incoming, outgoing: outgoing! });

@@ -12,6 +12,7 @@ import { liveVersionOf, nameOf, typed } from '../workload/objects.ts';
 import { warnOfNewerSecrets, warnOfRejectedPasswords } from '../workload/passwords.ts';
 import { referenceTo } from '../workload/workload.ts';
 import { recordReplaced } from './custodian.ts';
+import { abandonedJournal, checkNoRival } from './journal.ts';
 import {
   isSwapping,
   type Locked,
@@ -22,6 +23,7 @@ import {
   type VolumesOptions,
 } from './kept-volumes.ts';
 import { checkNoSuccessor, checkNotMigrated } from './migration/sides.ts';
+import type { RestoreRecord } from './record.ts';
 import { accepting, accepts, flagFor } from './risks.ts';
 import { confirmServing } from './swap/confirm.ts';
 import { warnOfImmutableFields, warnOfNamedClaims } from './swap/immutable-fields.ts';
@@ -29,11 +31,22 @@ import { withSwapLock } from './swap/lock.ts';
 import { checkCanStop } from './swap/preflight.ts';
 import { examineReplicas } from './swap/replica-data.ts';
 import { checkReplicaSets, returnReplicaSets, startReplicaSets, stopReplicaSets } from './swap/replica-sets.ts';
+import { isCommitted, withoutLost } from './swap/run-swap.ts';
 import { checkServicesFollow } from './swap/services.ts';
 import { whyReplicaMayLead } from './swap/stale-replicas.ts';
 import { useSet } from './swap/swap.ts';
 import { whyStopMayLoseData } from './swap/volatile-data.ts';
-import { commandFor, replacedIn, setName, unfinishedSwap, type VolumeSet, workloadNamedIn } from './swap/volume-set.ts';
+import {
+  commandFor,
+  forgetSet,
+  replacedIn,
+  type Swap,
+  setName,
+  unfinishedSwap,
+  type VolumeSet,
+  volumeNames,
+  workloadNamedIn,
+} from './swap/volume-set.ts';
 import { unfinishedWork } from './unfinished.ts';
 
 /** @throws OperationError if a running replica has data that its restart would discard */
@@ -78,6 +91,14 @@ async function checkUse(
   const workload = referenceTo(typed(inService.workload));
   if (set.isUnused)
     throw new OperationError(`${options.name} belongs to an unfinished restore. Run that restore again`);
+  if (set.isOnlyReadable)
+    throw new OperationError(
+      `${options.name} has a database that started empty during a migration. Mount its claims to read it`,
+    );
+  if (set.migration?.own.length === 0)
+    throw new OperationError(
+      `${options.name} stands for an external server, and has no volumes. See: perdure why -n ${set.namespace}`,
+    );
   const danger = await whyReplicaMayLead(context, set);
   if (danger !== undefined) {
     // During an unfinished swap the workload is down, and a refusal would leave it down. In that case, only warn.
@@ -106,6 +127,30 @@ async function checkUse(
   await warnOfNamedClaims(context, set);
 }
 
+/**
+ * An unfinished swap across a migration may have the lock of the other workload. Returns a function that ends that lock,
+ * whose command would otherwise be advised, and reverse this one. @throws OperationError if that command is running
+ */
+async function otherLockOf(context: Context, set: VolumeSet): Promise<(() => Promise<void>) | undefined> {
+  const key = { operation: 'restore', namespace: set.namespace, workload: nameOf(replacedIn(set)) } as const;
+  if (key.workload === nameOf(set.workload)) return undefined;
+  await checkNoRival(context, key);
+  const journal = await abandonedJournal<RestoreRecord>(context, key);
+  return journal === null ? undefined : () => withSwapLock(context, key, journal, async () => {});
+}
+
+/** Helm deletes a claim that leaves its chart. @throws OperationError if that has left a swap with nothing to finish */
+async function endIfDeleted(context: Context, { incoming, outgoing }: Swap): Promise<void> {
+  const isWhole = volumeNames(await withoutLost(context, incoming)).length === volumeNames(incoming).length;
+  if (isWhole || (await isCommitted(context, outgoing))) return;
+  const { external } = outgoing.migration ?? {};
+  for (const each of [incoming, ...(external ? [outgoing] : [])]) await forgetSet(context, each);
+  const rest = external
+    ? `The server behind svc/${external.service} still has its data, but may admit only superusers`
+    : `To return to the other volumes: ${commandFor('use', outgoing)}`;
+  throw new OperationError(`another client has deleted a volume of ${setName(incoming)}. ${rest}`);
+}
+
 /** Returns the volumes that `set` has replaced. */
 async function putIntoService({ context, set, sets, takeOver, commit }: Locked, options: UseVolumesOptions) {
   const { namespace, name } = options;
@@ -118,7 +163,11 @@ async function putIntoService({ context, set, sets, takeOver, commit }: Locked, 
   if (!set.migration && !isSwapping(set, sets)) await checkNoSuccessor(context, namespace, set.workload);
   await checkUse(context, set, options, isSwapping(set, sets));
   await unmount(context, set);
+  const swap = set.migration && isSwapping(set, sets) ? unfinishedSwap(sets, workload) : undefined;
+  const endOtherLock = swap && (await otherLockOf(context, set));
+  if (swap?.incoming === set) await endIfDeleted(context, swap);
   await takeOver();
+  await endOtherLock?.();
   context.report({ kind: 'step', step: 'swap', description: `check ${name}, and swap it in` });
   const isUndo = unfinishedSwap(sets, workload)?.outgoing === set;
   const beforeStop = async (): Promise<void> => {

@@ -2,6 +2,7 @@
 // start empty. A claim that never binds keeps its pods Pending instead.
 
 import { PERSISTENT_VOLUME_CLAIMS } from '../../../client/resources.ts';
+import type { KubeObject } from '../../../schema/object.ts';
 import { isStatus } from '../../../schema/status.ts';
 import { type Context, OperationError } from '../../base/context.ts';
 import { isPlaceholder, PLACEHOLDER_CLASS } from '../../base/set-identity.ts';
@@ -32,6 +33,8 @@ export async function holdClaimNames(
           ...{ apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata },
           spec: {
             accessModes: ['ReadWriteOnce'],
+            // A volume that is reserved for this name would bind whatever its class, but not with another mode.
+            volumeMode: 'Block',
             storageClassName: PLACEHOLDER_CLASS,
             resources: { requests: { storage } },
           },
@@ -52,6 +55,32 @@ export async function holdClaimNames(
   }
 }
 
+/**
+ * Like `holdClaimNames`, for a set that has just left service. Returns false if another client has recreated one of its
+ * claims meanwhile, which the swap must then take out of service too.
+ */
+export async function holdFormerNames(context: Context, outgoing: VolumeSet): Promise<boolean> {
+  const { namespace, migration } = outgoing;
+  await holdClaimNames(context, outgoing);
+  const recreated = (await claimsIn(context, namespace)).filter(
+    (each) =>
+      !isPlaceholder(each) &&
+      isClaimOfAny(migration!.own, nameOf(each)) &&
+      !isClaimOfAny(migration!.replaces, nameOf(each)),
+  );
+  const pods = await podsIn(context, namespace);
+  for (const claim of recreated)
+    if (!claim.spec.volumeName && holdersOf([nameOf(claim)], pods).length === 0) await deleteEmpty(context, claim);
+  return recreated.length === 0;
+}
+
+async function deleteEmpty(context: Context, claim: KubeObject): Promise<void> {
+  const { namespace = '', uid } = claim.metadata;
+  await deleteRetained(context, claim);
+  const isGone = async (): Promise<boolean> => (await claimIn(context, namespace, nameOf(claim)))?.metadata.uid !== uid;
+  await until(context, `claim ${nameOf(claim)} is gone`, isGone);
+}
+
 /** @throws OperationError if a pod would start empty once this set's placeholders are gone */
 export async function checkNoPodWaits(context: Context, set: VolumeSet): Promise<void> {
   if (set.migration === undefined) return;
@@ -68,10 +97,5 @@ export async function checkNoPodWaits(context: Context, set: VolumeSet): Promise
 /** Deletes the placeholders that would keep this set's own workloads from starting. */
 export async function freeClaimNames(context: Context, { namespace, migration }: VolumeSet): Promise<void> {
   for (const claim of await claimsIn(context, namespace))
-    if (isPlaceholder(claim) && isClaimOfAny(migration?.own ?? [], nameOf(claim))) {
-      await deleteRetained(context, claim);
-      const isGone = async (): Promise<boolean> =>
-        (await claimIn(context, namespace, nameOf(claim)))?.metadata.uid !== claim.metadata.uid;
-      await until(context, `the placeholder ${nameOf(claim)} is gone`, isGone);
-    }
+    if (isPlaceholder(claim) && isClaimOfAny(migration?.own ?? [], nameOf(claim))) await deleteEmpty(context, claim);
 }

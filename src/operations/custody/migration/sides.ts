@@ -83,9 +83,11 @@ export function withOrigin({ claim, volume }: Binding, workload: KubeObject, for
 /** @throws OperationError if this workload's database now runs under another name, or on another claim */
 export async function checkNoSuccessor(context: Context, namespace: string, workload: KubeObject): Promise<void> {
   const set = typed(workload);
-  const claim = (await claimsIn(context, namespace)).find(
-    (each) => originsOf(each).includes(referenceTo(set)) && !each.metadata.labels?.[VOLUME_SET_LABEL],
-  );
+  const heirs = (await claimsIn(context, namespace)).filter((each) => originsOf(each).includes(referenceTo(set)));
+  if (heirs.length === 0) return;
+  // The last claim of a database that went on to an external server is among the kept volumes.
+  const last = (await setsIn(context, namespace)).flatMap(({ id, migration }) => (migration?.external ? id : []));
+  const claim = heirs.find(({ metadata }) => [undefined, ...last].includes(metadata.labels?.[VOLUME_SET_LABEL]));
   if (claim === undefined) return;
   const hasClaim = volumesOf(set, firstMember(set)).some(
     (each) => each.persistentVolumeClaim?.claimName === nameOf(claim),
@@ -95,7 +97,7 @@ export async function checkNoSuccessor(context: Context, namespace: string, work
   const isUnused = hasClaim && holdersOf([nameOf(claim)], await podsIn(context, namespace)).length === 0;
   if (!isInService && !isUnused)
     throw new OperationError(
-      `nothing was changed: this data is from before ${referenceTo(set)} was migrated, and cannot replace the database on claim ${nameOf(claim)}. To read it, restore a backup into another namespace`,
+      `nothing was changed: this data is from before ${referenceTo(set)} was migrated to claim ${nameOf(claim)}, and would start a second database. To read it, restore a backup into another namespace`,
     );
 }
 

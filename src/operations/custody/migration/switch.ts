@@ -4,16 +4,26 @@
 import { deepEqual } from '../../../base/json.ts';
 import { controllerOf } from '../../../client/meta.ts';
 import type { KubeObject } from '../../../schema/object.ts';
-import type { Context } from '../../base/context.ts';
+import { type Context, OperationError } from '../../base/context.ts';
+import { selects } from '../../base/facts/selects.ts';
 import { unlessForbidden } from '../../base/reads.ts';
 import { readPolicyOf } from '../../policy/reader.ts';
-import { detached, liveVersionOf, nameOf, putObject, restoreManagers } from '../../workload/objects.ts';
+import { detached, liveVersionOf, nameOf, putObject, restoreManagers, typed } from '../../workload/objects.ts';
 import { placeOf } from '../custodian.ts';
 import { withStates } from '../decide.ts';
 import { updateLedger } from '../ledger.ts';
-import { type Migration, objectsOf, replacedIn, type Swap, type VolumeSet, volumeNames } from '../swap/volume-set.ts';
-import { redirectServices } from './aliases.ts';
-import { keyOfObject, liveBelongings, withoutAddress } from './belongings.ts';
+import { flagFor } from '../risks.ts';
+import {
+  type Migration,
+  objectsOf,
+  type Part,
+  replacedIn,
+  type Swap,
+  type VolumeSet,
+  volumeNames,
+} from '../swap/volume-set.ts';
+import { aliasSpec, redirectServices } from './aliases.ts';
+import { firstLabels, keyOfObject, liveBelongings, withoutAddress } from './belongings.ts';
 import { externalServer } from './external.ts';
 import { moveProtection } from './protection.ts';
 
@@ -57,12 +67,22 @@ async function putBelonging(context: Context, namespace: string, object: KubeObj
   await putObject(context, namespace, live?.data ? { ...object, data: { ...live.data, ...object.data } } : object);
 }
 
-/** The way back matters most if the external server has failed, so it does not depend on that server. */
-async function closeExternal(
-  context: Context,
-  namespace: string,
-  external: NonNullable<Migration['external']>,
-): Promise<void> {
+/** The other side's manifests may have been applied to a Service before it was recorded. */
+function leadingTo(migration: Migration, object: KubeObject): KubeObject {
+  if (object.kind !== 'Service' || migration.own.length === 0) return object;
+  const reaches = ({ workload }: Part): boolean =>
+    selects({ matchLabels: object.spec.selector }, firstLabels(typed(workload)));
+  const isMisled = migration.replaces.some(reaches) && !migration.own.some(reaches);
+  return isMisled ? { ...object, spec: aliasSpec(object, migration) ?? object.spec } : object;
+}
+
+/**
+ * Closes the external server that an outgoing set stands for, before any pod can start on the incoming volumes. The way
+ * back matters most if that server has failed, so the user may accept that it stays open.
+ */
+export async function closeExternal(context: Context, { namespace, migration, isUnused }: VolumeSet): Promise<void> {
+  const external = migration?.external;
+  if (external === undefined || migration?.own.length !== 0 || isUnused) return;
   const server = `the server behind svc/${external.service}`;
   await externalServer(context, namespace, external)
     .then(({ member, driver }) => member.run(driver.close))
@@ -70,6 +90,10 @@ async function closeExternal(
       () => context.warn(`${server} keeps its data, but now admits only superusers`),
       ({ message }: Error) => {
         context.signal.throwIfAborted();
+        if (!context.accepted?.includes('later-writes'))
+          throw new OperationError(
+            `${server} could not be closed (${message}), so two databases could take writes. Run the command again once it answers, or keep clients away from it and pass ${flagFor('later-writes')}`,
+          );
         context.warn(`${server} could not be closed (${message}). Keep clients from writing to it`);
       },
     );
@@ -82,12 +106,11 @@ export async function startSide(context: Context, swap: Swap): Promise<void> {
   const migration = incoming.migration!;
   const { own, external } = migration;
   const server = external && own.length === 0 ? await externalServer(context, namespace, external) : undefined;
-  if (external && own.length > 0 && !outgoing.isUnused) await closeExternal(context, namespace, external);
   const isRunning = (await liveVersionOf(context, namespace, incoming.workload)) !== null;
   for (const object of await objectsOf(context, incoming)) {
     // The user may have changed the configuration of a server that already runs.
     const stays = isRunning && object.kind !== 'Service' && (await liveVersionOf(context, namespace, object)) !== null;
-    if (!stays) await putBelonging(context, namespace, object);
+    if (!stays) await putBelonging(context, namespace, leadingTo(migration, object));
   }
   await redirectServices(context, swap, server?.backend);
   for (const { workload } of own) {

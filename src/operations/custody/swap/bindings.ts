@@ -115,7 +115,10 @@ export function sortNewcomers(
     const name = nameOf(found.claim);
     const [old, next] = [leaving, entering].map((each) => each.get(name)?.volume?.name);
     if (found.volume === undefined || [old, next].includes(found.volume.name)) continue;
-    if (old === undefined) leaving.set(name, found);
+    // An unused set is deleted without a proof, and a migration's set can return only with its own workloads' claims.
+    const mayJoin =
+      outgoing.migration === undefined || (!outgoing.isUnused && isClaimOfAny(outgoing.migration.own, name));
+    if (old === undefined && mayJoin) leaving.set(name, found);
     else if (next !== undefined || incoming.migration !== undefined) strays.push(found);
   }
   return { outgoing: [...leaving.values()], strays };

@@ -5,7 +5,6 @@ import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, OperationError } from '../../base/context.ts';
 import type { PersistentVolume, PersistentVolumeClaim } from '../../base/observed.ts';
 import { nullIfMissing } from '../../base/reads.ts';
-import { isPlaceholder } from '../../base/set-identity.ts';
 import { listed } from '../../base/text.ts';
 import { nameOf, restoreManagers } from '../../workload/objects.ts';
 import { claimIn } from '../../workload/pods/claims.ts';
@@ -25,9 +24,6 @@ export const volumeNamed = async ({ client }: Context, name: string | undefined)
 
 const areBound = (claim: KubeObject | null | undefined, volume: PersistentVolume | null): boolean =>
   !!claim && !!volume && claim.spec.volumeName === nameOf(volume) && volume.spec.claimRef?.uid === claim.metadata.uid;
-
-/** Whether a claim can keep its volume. A placeholder binds a volume that is reserved for its name, but has the wrong spec. */
-export const isLasting = (claim: KubeObject): boolean => !claim.metadata.deletionTimestamp && !isPlaceholder(claim);
 
 /** A claim's PersistentVolume. Null if the claim is pending, or has lost its volume. */
 export async function volumeOf(context: Context, claim: KubeObject): Promise<PersistentVolume | null> {
@@ -98,7 +94,7 @@ async function reserve(context: Context, namespace: string, bindings: readonly B
     const isSettled =
       areBound(holder, await volumeNamed(context, volume?.name)) &&
       holder?.status?.phase === 'Bound' &&
-      isLasting(holder);
+      !holder.metadata.deletionTimestamp;
     if (holder !== undefined && (await volumeOf(context, holder)) === null) obsolete.add(holder);
     if (volume === undefined) continue;
     for (const each of claims)

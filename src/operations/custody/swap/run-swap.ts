@@ -6,7 +6,7 @@ import { listed } from '../../base/text.ts';
 import { nameOf } from '../../workload/objects.ts';
 import { bindingOf, displaces, inheritingRetain, parkedBindings, sortNewcomers, successorOf } from './bindings.ts';
 import { hasIncoming, nextStep, type Slot, type SwapState } from './next-step.ts';
-import { claimsIn, isLasting, rebind, retain, volumeNamed, volumeOf, whyLost } from './rebind.ts';
+import { claimsIn, rebind, retain, volumeNamed, volumeOf, whyLost } from './rebind.ts';
 import {
   type Binding,
   createSet,
@@ -59,7 +59,7 @@ async function slotsOf(context: Context, { outgoing, incoming }: Swap): Promise<
       ({ bindings }) => bindings.find(({ claim }) => nameOf(claim) === name)?.volume?.name,
     );
     const live = claims.find((each) => nameOf(each) === name);
-    const isBound = live !== undefined && isLasting(live) && (await volumeOf(context, live)) !== null;
+    const isBound = live !== undefined && !live.metadata.deletionTimestamp && (await volumeOf(context, live)) !== null;
     return { from, to, holds: live?.spec.volumeName, isBound };
   });
   return Promise.all(slots);
@@ -92,6 +92,7 @@ function straySet(outgoing: VolumeSet, bindings: readonly Binding[], earlier: nu
     workload,
     workloadUid,
     ...(member && { member }),
+    ...(outgoing.migration && { isOnlyReadable: true }),
     bindings,
     templates,
     objects: [],
@@ -177,7 +178,11 @@ export async function runSwap(context: Context, swap: Swap, scope: Scope): Promi
         return { step, outgoing, strays };
     }
   }
-  throw new OperationError(
+  throw contested(incoming);
+}
+
+export function contested(incoming: VolumeSet): OperationError {
+  return new OperationError(
     `another client keeps changing the claims of ${nameOf(incoming.workload)}. Suspend it, and run the command again`,
   );
 }

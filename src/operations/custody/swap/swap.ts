@@ -23,9 +23,9 @@ import { withReturning, withStates } from '../decide.ts';
 import { deleteClaim } from '../effects.ts';
 import { updateLedger } from '../ledger.ts';
 import { deleteAliases } from '../migration/aliases.ts';
-import { freeClaimNames, holdClaimNames } from '../migration/placeholders.ts';
+import { freeClaimNames, holdFormerNames } from '../migration/placeholders.ts';
 import { hasSameLayout, liveRivals, passOnSuccessor } from '../migration/sides.ts';
-import { departureFor, startSide } from '../migration/switch.ts';
+import { closeExternal, departureFor, startSide } from '../migration/switch.ts';
 import type { Permit } from '../permits.ts';
 import { neverServed } from '../permits.ts';
 import { isClaimOfAny, parkedBindings, sortNewcomers } from './bindings.ts';
@@ -34,7 +34,7 @@ import { withPresentFields } from './immutable-fields.ts';
 import { checkSwappable } from './preflight.ts';
 import { claimsIn, deleteRetained, restorePolicies } from './rebind.ts';
 import { saveChangedConfiguration } from './recreated.ts';
-import { checkWhole, displacedBy, isCommitted, runSwap, withoutLost } from './run-swap.ts';
+import { checkWhole, contested, displacedBy, isCommitted, runSwap, withoutLost } from './run-swap.ts';
 import {
   type Binding,
   commandFor,
@@ -142,13 +142,17 @@ export async function swapVolumes(
   context: Context,
   swap: Swap,
   stop: { readonly isWanted?: boolean; readonly isUndo?: boolean } = {},
+  retries = 3,
 ): Promise<VolumeSet> {
   const { incoming } = swap;
   await checkWhole(context, incoming);
   const { step, outgoing } = await runSwap(context, swap, workloadScope(context, swap, stop));
   if (step !== 'rebind') throw new OperationError(`a volume of ${setName(incoming)} was deleted during the swap`);
   if (incoming.migration !== undefined) {
-    await holdClaimNames(context, outgoing);
+    if (!(await holdFormerNames(context, outgoing))) {
+      if (retries === 0) throw contested(incoming);
+      return swapVolumes(context, { incoming, outgoing }, { ...stop, isWanted: false }, retries - 1);
+    }
     await freeClaimNames(context, incoming);
   }
   // Delete the incoming set's remaining temporary claims. They had no volume to load, so `rebind` did not touch them.
@@ -298,6 +302,7 @@ export async function useSet(
     if (outgoing.isUnused && (await mayHaveServed(context, { outgoing, incoming })))
       outgoing = await updateSet(context, outgoing, { isUnused: false });
     await beforeStop?.();
+    await closeExternal(context, outgoing);
     outgoing = await swapVolumes(context, { outgoing, incoming }, { isUndo: isUndo && unfinished === undefined });
     const adapted = withPresentFields(typed(workload), typed(keepsFields ? outgoing.workload : workload));
     const started = starts ? [adapted] : [];

@@ -73,6 +73,8 @@ export interface VolumeSet {
   readonly workloadUid?: string | undefined;
   /** True if no workload has run on these volumes, so they hold no writes from the user. */
   readonly isUnused?: boolean;
+  /** True if claims got these volumes in the middle of a migration. The record has no manifests that fit them. */
+  readonly isOnlyReadable?: boolean;
   /** The claims here have the names that they use when in service. */
   readonly bindings: readonly Binding[];
   /**
