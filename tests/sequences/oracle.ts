@@ -201,9 +201,14 @@ export class Oracle {
     if (!isUnguarded && !isDuringSwap) this.fail('empty-database', `${name} started empty, and takes writes`);
   }
 
-  /** A command has put the volume of a stray database with writes among the kept volumes `name`. */
+  /** A command has ended a swap during which a stray database took writes. The volumes `name` have them. */
   strayKept(command, name, { isNamed }) {
     if (!isNamed) this.fail('out-of-service', `${command} does not say that ${name} keeps acknowledged writes`);
+  }
+
+  /** The database had a DataPolicy at the start, and has only run in StatefulSets. */
+  followed({ isProtected }) {
+    if (!isProtected) this.fail('unprotected', 'the DataPolicy has not recorded the claim in service');
   }
 
   /** A command has reported that the `wanted` chart serves, with at least these writes. */

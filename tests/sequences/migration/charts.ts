@@ -60,7 +60,7 @@ export function render(chart, setup, storageClass = 'fast') {
     const container = {
       name: 'db',
       image: IMAGES[engine] + (setup.changesImage ? CHARTS.indexOf(chart) + 2 : 2),
-      args: engine === 'redis' ? ['redis-server', '--dir', `/data/${chart}`] : ['pg_basebackup'],
+      args: engine === 'redis' ? ['redis-server', '--dir', `/data/${chart}`] : [suffix ? 'pg_basebackup' : 'postgres'],
       env: [
         { name: PASSWORDS[engine], valueFrom: { secretKeyRef: { name: secret, key: 'password' } } },
         { name: 'CHART', value: chart },

@@ -83,11 +83,11 @@ export function generateMigration(seed) {
   return { seed, setup, steps };
 }
 
-/** Each has its set-up, and the number of writes of the migration and of its way back. */
+/** Each has its set-up, and a little more than the number of writes of the migration and of its way back. */
 const ROUTES = {
   'to another name': [{ renames: true, renamesService: true, renamesSecret: true, changesImage: true }, 68, 36],
-  'under the same name': [{}, 68, 36],
-  'to an external server': [{ leavesFrom: 'first' }, 45, 35],
+  'under the same name': [{}, 64, 34],
+  'to an external server': [{ leavesFrom: 'first' }, 30, 28],
 };
 const JOB_STRIDE = 7;
 
@@ -100,7 +100,7 @@ export const KILLED_MIGRATIONS = Object.entries(ROUTES).flatMap(([route, [differ
       title: `${what} ${route} is killed after write ${at}`,
       seed: 1,
       setup,
-      steps: stepsWith({ kind: 'kill', at, followsWhy: true }),
+      steps: stepsWith({ kind: 'kill', at, followsWhy: true, isPastEnd: at === points.at(-1) }),
     }));
   const release = setup.leavesFrom ? [] : [step('release')];
   return [

@@ -28,6 +28,8 @@ class Migration extends Sequence {
   #plan({ command, pick, isRerun }) {
     const { scene, database } = this;
     const { home, kept, setup } = scene;
+    // Once the last volumes of a database that went to an external server are released, nothing records where it went.
+    if (command !== 'migrate' && home === EXTERNAL && !kept.some(({ migration }) => migration?.external)) return [];
     if (command === 'restore') return ['restore', restoring(scene, 'db', { safetyCopy: pick % 2 === 0 })];
     if (command === 'migrate') {
       if (!isRerun && scene.lock === undefined && home && scene.after(home))
@@ -72,23 +74,26 @@ class Migration extends Sequence {
     return call;
   }
 
-  #judgeSuccess(command, goal) {
+  #judgeSuccess(command, goal, warnings = []) {
     const { scene, database, oracle } = this;
     const { serving } = database;
-    oracle.succeeded(command, { cause: command, before: {}, after: { down: scene.whyNotWhole() } });
+    // As in the main search, a replica that does not serve yet may be left to itself, with a warning.
+    const down = scene.whyNotWhole((replica) => warnings.some((each) => each.includes(replica)));
+    oracle.succeeded(command, { cause: command, before: {}, after: { down } });
     if (goal && serving) oracle.arrived(command, goal, { chart: serving.chart, rows: serving.data.rows });
   }
 
   #judgeStrays(command, result) {
     const printed = JSON.stringify([this.output, result]);
-    const hasStrayWrites = ({ volume }) =>
-      Object.values(this.database.volumes.get(volume?.name)?.directories ?? {}).some(
-        ({ stray, rows }) => stray && rows.length > 0,
+    const { database, scene, oracle } = this;
+    for (const volume of database.volumes.values()) {
+      const hasWrites = Object.values(volume.directories).some(
+        ({ stray, rows }) => stray?.isDuringSwap && rows.length > 0,
       );
-    for (const { name, bindings } of this.scene.kept) {
-      if (this.#reported.has(name) || !bindings.some(hasStrayWrites)) continue;
-      this.#reported.add(name);
-      this.oracle.strayKept(command, name, { isNamed: printed.includes(name) });
+      if (!hasWrites || volume === database.serving?.volume || this.#reported.has(volume)) continue;
+      this.#reported.add(volume);
+      const set = scene.kept.find(({ bindings }) => bindings.some((each) => each.volume?.name === volume.key));
+      oracle.strayKept(command, set?.name ?? volume.key, { isNamed: set !== undefined && printed.includes(set.name) });
     }
   }
 
@@ -102,6 +107,11 @@ class Migration extends Sequence {
     const beside = [];
     const process = new Process(scene, step, this.injector(fault, step, call, beside));
     process.acceptsRisks = Object.keys(options).length > 0;
+    // The user has agreed to keep clients away from an external server that cannot be closed.
+    if (options.accept?.includes('later-writes') && scene.isSwapping)
+      for (const { directories } of this.database.volumes.values())
+        if (directories[EXTERNAL]?.rows.length > 0) directories[EXTERNAL].isClosed = true;
+    scene.hasReleased ||= command === 'release';
     scene.running.add(process);
     const { status, result } = await this.watched(process, call(options), false);
     scene.running.delete(process);
@@ -109,8 +119,9 @@ class Migration extends Sequence {
     this.output.push(...process.output);
     this.asksForOlderData ||= command in CAUSES && status !== 'refused';
     const isOvertaken = process.isOvertaken || fault?.kind === 'pause' || scene.hasDeletedData;
-    if (status === 'completed' && !isOvertaken && (call.goal || isCalm)) this.#judgeSuccess(command, call.goal);
-    if (status === 'completed' && call.goal && process.writes > 2) this.#judgeStrays(command, result);
+    if (status === 'completed' && !isOvertaken && (call.goal || isCalm))
+      this.#judgeSuccess(command, call.goal, result.warnings);
+    if (status === 'completed' && call.goal && !isOvertaken && process.writes > 2) this.#judgeStrays(command, result);
     if (isCalm && status !== 'completed' && scene.running.size === 0) {
       await scene.until(() => scene.whyNotWhole() === null, SETTLE_MS);
       oracle.failedByItself(command, { down: scene.whyNotWhole() });
@@ -135,7 +146,7 @@ class Migration extends Sequence {
     await scene.pass(SILENCE_MS);
     const { codes, advice } = await explainAll(scene, [undefined]);
     oracle.explained(codes);
-    let status;
+    let status = 'skipped';
     for (const text of new Set(advice)) {
       const next = this.#issued.findLast(({ line }) => text.startsWith(line));
       if (next) ({ status } = await this.command({ ...next.step, insists: next.step.command === 'use' }, next.call));
@@ -150,6 +161,7 @@ class Migration extends Sequence {
     if (['migrate', 'move'].includes(command) && !step.isRerun) await scene.correct();
     let { status } = await (step.inCluster ? runAsJob(this, step) : this.command(step));
     this.outcomes.push({ command, status });
+    if (status === 'killed' && fault?.isPastEnd) oracle.fail('model', `${command} has more writes than ROUTES lists`);
     if (status === 'killed' && fault?.next) await this.step(fault.next);
     if (fault?.followsWhy && scene.lock) status = await this.settle().then(() => this.#followWhy());
     if (step.mustComplete) {
@@ -179,6 +191,9 @@ class Migration extends Sequence {
     oracle.recovered({ obstacle: scene.whyNotWhole() });
     if (oracle.violation) return;
     const { chart, uid } = database.serving;
+    const { hasPolicy, fromDeployment, toDeployment } = scene.setup;
+    if (hasPolicy && !fromDeployment && !toDeployment && chart !== EXTERNAL)
+      oracle.followed({ isProtected: await scene.until(() => scene.isProtected, 2 * SETTLE_MS) });
     const rejection = await scene.helm(chart, { force: false });
     await this.settle();
     const restart = database.serving?.uid !== uid && 'the chart has restarted the database';

@@ -87,14 +87,22 @@ export class MigrationScene extends Scene {
   }
 
   /** Why clients do not reach the real database and only that, through each Service and with its read replica, or null. */
-  whyNotWhole() {
+  whyNotWhole(isExcused = () => false) {
     const { database } = this;
     const { serving, writable } = database;
     if (serving === undefined || database.isStopping(serving)) return 'clients do not reach the database';
     if (writable.length > 1) return 'clients reach two databases';
     const { name, service, hasReaders } = this.names(serving.chart);
-    if (database.behind(database.object('core/services', service)).length === 0)
-      return `Service ${service} leads nowhere`;
+    // The former Services must answer too, until the user releases volumes or applies a chart that points them elsewhere.
+    const former =
+      this.hasReleased || database.misapplied.size > 0
+        ? []
+        : this.kept.filter((each) => each.migration && each.workloadUid);
+    const dead = [service, ...former.map(({ workload }) => this.names(chartOf(workload)).service)].find(
+      (each) => database.behind(database.object('core/services', each)).length === 0,
+    );
+    if (dead !== undefined) return `Service ${dead} leads nowhere`;
+    if (isExcused(`${name}-read`)) return null;
     database.sync();
     return hasReaders && !database.servers.get(`${name}-read-0`)?.isLinked ? 'the read replica is missing' : null;
   }
@@ -144,14 +152,19 @@ export class MigrationScene extends Scene {
     return null;
   }
 
+  /** Whether a DataPolicy has recorded the claim in service. */
+  get isProtected() {
+    const { home, database } = this;
+    const claim = home && database.object('core/persistentvolumeclaims', this.names(home).claim);
+    const locations = database.all('perdure.dev/datapolicies').flatMap(({ status }) => status?.locations ?? []);
+    return locations.some(({ claimUid }) => claimUid === claim?.metadata.uid);
+  }
+
   /** Whether Perdure promises that this chart starts no empty database now. */
   #isGuarded(chart) {
-    const { home, database } = this;
+    const { home } = this;
     const source = home && this.workload(home);
-    const isProtected = database
-      .all('perdure.dev/datapolicies')
-      .some(({ metadata, spec }) => (spec.sets ?? [metadata.name]).includes(source?.metadata.name));
-    if (isProtected && source.kind === 'StatefulSet' && this.lock === undefined && !this.isMisapplied) return true;
+    if (this.isProtected && this.lock === undefined && !this.isMisapplied) return true;
     const isKept = this.kept.some(
       ({ workload, migration, isUnused }) =>
         migration && chartOf(workload) === chart && !(isUnused && source?.spec.replicas),
