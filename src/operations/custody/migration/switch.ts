@@ -101,7 +101,7 @@ export async function closeExternal(context: Context, { namespace, migration, is
 
 /** Starts the incoming side once it has its volumes, and leads clients to it. It is safe to call again. */
 export async function startSide(context: Context, swap: Swap): Promise<void> {
-  const { incoming, outgoing } = swap;
+  const { incoming } = swap;
   const { namespace } = incoming;
   const migration = incoming.migration!;
   const { own, external } = migration;
