@@ -23,6 +23,7 @@ import {
   type VolumesOptions,
 } from './kept-volumes.ts';
 import { checkNoSuccessor, checkNotMigrated } from './migration/sides.ts';
+import { checkSideServes } from './migration/switch.ts';
 import type { RestoreRecord } from './record.ts';
 import { accepting, accepts, flagFor } from './risks.ts';
 import { confirmServing } from './swap/confirm.ts';
@@ -222,6 +223,7 @@ async function confirmUse(
       `${workload} has the volumes ${name} again, but ${shortfall.why}. See: perdure why ${workload} -n ${namespace}${kept ? `\nTo return to the other volumes: ${commandFor('use', kept)}` : ''}`,
     );
   if (shortfall !== undefined) context.warn(`${shortfall.why} yet. See: perdure why ${workload} -n ${namespace}`);
+  await checkSideServes(context, namespace, manifest);
   await recordReplaced(context, { namespace, workload: manifest });
   const live = await liveVersionOf(context, namespace, manifest);
   if (live !== null) await warnOfRejectedPasswords(context, await workloadOf(context, typed(live)));

@@ -15,6 +15,7 @@ import { aliasSpec, type Backend } from '../../custody/migration/aliases.ts';
 import { firstLabels } from '../../custody/migration/belongings.ts';
 import { externalServer } from '../../custody/migration/external.ts';
 import { hasSameLayout, successorText } from '../../custody/migration/sides.ts';
+import { checkSideServes } from '../../custody/migration/switch.ts';
 import { flagFor } from '../../custody/risks.ts';
 import { confirmServing } from '../../custody/swap/confirm.ts';
 import { replacedIn, setName, type VolumeSet, volumeNames } from '../../custody/swap/volume-set.ts';
@@ -108,6 +109,7 @@ export async function confirmArrival(run: MigrationRun, kept: VolumeSet): Promis
   const profile = (await workloadOf(context, set)).profile!;
   const { pod } = await findLeader(context, set, profile, 3);
   await checkServices(run, kept, pod);
+  await checkSideServes(context, namespace, workload);
   const { arrived } = journal.state;
   if (arrived === undefined) return;
   if (matches(arrived, await ask(memberOf(context, set, profile, nameOf(pod)), migrationOf(profile.name)!.describe))) {

@@ -19,6 +19,8 @@ import {
   type Part,
   replacedIn,
   type Swap,
+  setName,
+  setsIn,
   type VolumeSet,
   volumeNames,
 } from '../swap/volume-set.ts';
@@ -26,6 +28,7 @@ import { aliasSpec, redirectServices } from './aliases.ts';
 import { firstLabels, keyOfObject, liveBelongings, withoutAddress } from './belongings.ts';
 import { externalServer } from './external.ts';
 import { moveProtection } from './protection.ts';
+import { hasSameLayout, latestMigration, successorText } from './sides.ts';
 
 /** The fields that the record of the volumes in service needs, before `incoming` replaces them. */
 export async function departureFor(
@@ -67,13 +70,30 @@ async function putBelonging(context: Context, namespace: string, object: KubeObj
   await putObject(context, namespace, live?.data ? { ...object, data: { ...live.data, ...object.data } } : object);
 }
 
-/** The other side's manifests may have been applied to a Service before it was recorded. */
-function leadingTo(migration: Migration, object: KubeObject): KubeObject {
-  if (object.kind !== 'Service' || migration.own.length === 0) return object;
+/** If this is a Service that leads to the replaced side instead of the own one, the spec that it needs. */
+function correctedSpec(object: KubeObject, migration: Migration): object | undefined {
+  if (object.kind !== 'Service' || migration.own.length === 0) return undefined;
   const reaches = ({ workload }: Part): boolean =>
     selects({ matchLabels: object.spec.selector }, firstLabels(typed(workload)));
-  const isMisled = migration.replaces.some(reaches) && !migration.own.some(reaches);
-  return isMisled ? { ...object, spec: aliasSpec(object, migration) ?? object.spec } : object;
+  return migration.replaces.some(reaches) && !migration.own.some(reaches) ? aliasSpec(object, migration) : undefined;
+}
+
+/** @throws OperationError if the manifests from the other side of its latest migration keep clients from this workload */
+export async function checkSideServes(context: Context, namespace: string, workload: KubeObject): Promise<void> {
+  const kept = latestMigration(await setsIn(context, namespace), nameOf(workload));
+  if (kept?.migration === undefined || kept.migration.external) return;
+  const { own: replaces, replaces: own } = kept.migration;
+  const other = await liveVersionOf(context, namespace, kept.workload);
+  const isOfOtherSide =
+    other !== null && hasSameLayout(other, kept.workload) && !hasSameLayout(other, replacedIn(kept));
+  const misled = (await liveBelongings(context, namespace, replaces)).find((each) =>
+    correctedSpec(each, { own, replaces }),
+  );
+  const wrong = isOfOtherSide ? other : misled;
+  if (wrong)
+    throw new OperationError(
+      `${successorText(kept)} has the data, but another client has applied ${wrong.kind} ${nameOf(wrong)} from the manifests of ${setName(kept)}. Apply the manifests of ${successorText(kept)} again`,
+    );
 }
 
 /**
@@ -110,7 +130,9 @@ export async function startSide(context: Context, swap: Swap): Promise<void> {
   for (const object of await objectsOf(context, incoming)) {
     // The user may have changed the configuration of a server that already runs.
     const stays = isRunning && object.kind !== 'Service' && (await liveVersionOf(context, namespace, object)) !== null;
-    if (!stays) await putBelonging(context, namespace, leadingTo(migration, object));
+    // The other side's manifests may have been applied to a Service before it was recorded.
+    const spec = correctedSpec(object, migration);
+    if (!stays) await putBelonging(context, namespace, spec ? { ...object, spec } : object);
   }
   await redirectServices(context, swap, server?.backend);
   for (const { workload } of own) {
