@@ -226,6 +226,36 @@ export const PLANTED = {
     after('come-back-empty', '(reinstall|delete-set)', 'upgrade'),
     ['custody/losses.ts', 'if (volumes.length === 0 || !ledger.losses.some(isOrphan))', 'if (true)'],
   ),
+  'pruned-placeholder': bug(
+    'Helm deletes the placeholder of a claim, and a rollback starts empty',
+    after('migrates', '(namesClaim|Deployment)":true', 'apply-new', 'apply-old'),
+    ['custody/migration/placeholders.ts', ', annotations: KEPT', ''],
+  ),
+  'waiting-pod': bug('a release lets the former workload start empty', after('migrates', 'apply-old', '"release"'), [
+    'backup/release-volumes.ts',
+    'await checkNoPodWaits(context, set);',
+    '',
+  ]),
+  'stray-is-unused': bug(
+    'an undone migration deletes a database that started during its swap',
+    after('migrates', 'leavesFrom', 'apply-old'),
+    ['custody/swap/bindings.ts', ' && mayJoin', ''],
+  ),
+  'outdated-copy': bug(
+    'a migration goes ahead although its source has run since the copy',
+    after('migrates', '(apply-old|scale-up|start-briefly)'),
+    ['changes/settle-cut-over.ts', "!== digest) return 'may-differ';", '!== digest) continue;'],
+  ),
+  'open-target': bug('the way back leaves the external server open', after('migrates', 'leavesFrom', '"use"'), [
+    'custody/swap/swap.ts',
+    'await closeExternal(context, outgoing);',
+    '',
+  ]),
+  'restored-twin': bug(
+    'a restore starts the former workload beside the new one',
+    after('migrates', '"release"', '"restore"'),
+    ['backup/restore/abandoned.ts', 'inPlace && journal === null', 'false'],
+  ),
 };
 
 /** Returns the text of a file with the bug in it, or undefined if the bug is elsewhere. */

@@ -69,7 +69,7 @@ class Migration extends Sequence {
     this.#issued.push({
       line: `perdure ${line}`,
       step: { command: step.command },
-      call: Object.assign(call, { goal }),
+      call: Object.assign(call, { goal, line }),
     });
     return call;
   }
@@ -111,7 +111,7 @@ class Migration extends Sequence {
     if (options.accept?.includes('later-writes') && scene.isSwapping)
       for (const { directories } of this.database.volumes.values())
         if (directories[EXTERNAL]?.rows.length > 0) directories[EXTERNAL].isClosed = true;
-    scene.hasReleased ||= command === 'release';
+    process.line = call.line;
     scene.running.add(process);
     const { status, result } = await this.watched(process, call(options), false);
     scene.running.delete(process);

@@ -49,6 +49,11 @@ export class MigrationScene extends Scene {
       .sort((a, b) => b.createdAt.localeCompare(a.createdAt));
   }
 
+  /** The command lines of the releases that have deleted a claim. */
+  get releasesBegun() {
+    return [...this.deletedClaims.values()].flatMap(({ step, line }) => (step.command === 'release' ? line : []));
+  }
+
   get isSwapping() {
     const { kept } = this;
     return kept.some(({ replacedBy }) => kept.some(({ id }) => id === replacedBy));
@@ -95,7 +100,7 @@ export class MigrationScene extends Scene {
     const { name, service, hasReaders } = this.names(serving.chart);
     // The former Services must answer too, until the user releases volumes or applies a chart that points them elsewhere.
     const former =
-      this.hasReleased || database.misapplied.size > 0
+      this.releasesBegun.length > 0 || database.misapplied.size > 0
         ? []
         : this.kept.filter((each) => each.migration && each.workloadUid);
     const dead = [service, ...former.map(({ workload }) => this.names(chartOf(workload)).service)].find(
@@ -165,10 +170,13 @@ export class MigrationScene extends Scene {
     const { home } = this;
     const source = home && this.workload(home);
     if (this.isProtected && this.lock === undefined && !this.isMisapplied) return true;
-    const isKept = this.kept.some(
-      ({ workload, migration, isUnused }) =>
-        migration && chartOf(workload) === chart && !(isUnused && source?.spec.replicas),
-    );
+    const isReleased = ({ name }) => this.releasesBegun.some((line) => line.includes(name));
+    const isKept = this.kept
+      .filter((each) => !isReleased(each))
+      .some(
+        ({ workload, migration, isUnused }) =>
+          migration && chartOf(workload) === chart && !(isUnused && source?.spec.replicas),
+      );
     return isKept && (home === undefined || this.names(home).claim !== this.names(chart).claim);
   }
 
