@@ -7,11 +7,12 @@ import { type Context, OperationError, pause } from '../base/context.ts';
 import { SILENCE_MS } from '../base/facts/operations.ts';
 import type { ConfigMap } from '../base/observed.ts';
 import { JOURNAL_LABEL, phaseIn, withPhaseStored } from '../base/operation-record.ts';
-import { nullIfMissing } from '../base/reads.ts';
+import { nullIfMissing, unlessForbidden } from '../base/reads.ts';
 import { relatedSets } from '../workload/database.ts';
 import { deleteUnchanged } from './effects.ts';
 import { ownObject } from './permits.ts';
 import type { JournalState, OperationRecord } from './record.ts';
+import { setsIn, unfinishedSwap, type VolumeSet } from './swap/volume-set.ts';
 
 /** Identifies a journal. There is one journal for each operation and workload. */
 export interface JournalKey {
@@ -84,7 +85,10 @@ export async function checkNoRival(context: Context, key: JournalKey): Promise<v
   if (key.operation === 'backup') return;
   const { namespace, workload, locksDatabase } = key;
   const related = locksDatabase ? await relatedSets(context, namespace, workload) : [];
-  for (const name of [workload, ...related.map(({ metadata }) => metadata.name ?? '')])
+  // A swap across a migration has the lock of only one of its two names. A restore checks for such a swap itself.
+  const sets = key.operation === 'change' ? await setsIn(context, namespace).catch(unlessForbidden) : null;
+  const sides = Object.values<VolumeSet>({ ...unfinishedSwap(sets ?? [], workload) }).map((set) => set.workload);
+  for (const name of new Set([workload, ...[...related, ...sides].map(({ metadata }) => metadata.name ?? '')]))
     for (const operation of ['change', 'restore'] as const) {
       if (name === workload && operation === key.operation) continue;
       const rival = await findJournal<OperationRecord>(context, {

@@ -81,7 +81,8 @@ async function checkServices({ context }: Run, kept: VolumeSet, pod: Pod, extern
       reaches(recorded, firstLabels(typed(kept.workload))) &&
       aliasSpec(recorded, { own: replaces, replaces: own }, external);
     const live = ledToPrimary ? await liveVersionOf(context, kept.namespace, recorded) : null;
-    if (live !== null && !reaches(live, pod.metadata.labels))
+    const ofReplicas = replaces.slice(1).map(({ workload }) => firstLabels(typed(workload)));
+    if (live !== null && ![pod.metadata.labels, ...ofReplicas].some((labels) => reaches(live, labels)))
       throw new OperationError(`Service ${nameOf(live)} does not select ${nameOf(pod)}`);
   }
 }

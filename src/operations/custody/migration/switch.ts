@@ -7,6 +7,7 @@ import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, OperationError } from '../../base/context.ts';
 import { selects } from '../../base/facts/selects.ts';
 import { unlessForbidden } from '../../base/reads.ts';
+import { RESTORE_ANNOTATION } from '../../base/set-identity.ts';
 import { readPolicyOf } from '../../policy/reader.ts';
 import { detached, liveVersionOf, nameOf, putObject, restoreManagers, typed } from '../../workload/objects.ts';
 import { placeOf } from '../custodian.ts';
@@ -119,6 +120,12 @@ export async function closeExternal(context: Context, { namespace, migration, is
     );
 }
 
+/** Takes a workload past a DataPolicy, which may have recorded a database that started empty on its claim meanwhile. */
+const markedAsChecked = ({ metadata, ...workload }: KubeObject, { id }: VolumeSet): KubeObject => ({
+  ...workload,
+  metadata: { ...metadata, annotations: { ...metadata.annotations, [RESTORE_ANNOTATION]: id } },
+});
+
 /** Starts the incoming side once it has its volumes, and leads clients to it. It is safe to call again. */
 export async function startSide(context: Context, swap: Swap): Promise<void> {
   const { incoming } = swap;
@@ -137,7 +144,8 @@ export async function startSide(context: Context, swap: Swap): Promise<void> {
   await redirectServices(context, swap, server?.backend);
   for (const { workload } of own) {
     const live = await liveVersionOf(context, namespace, workload);
-    if (live === null || live.spec.replicas === 0) await putObject(context, namespace, workload);
+    if (live === null) await putObject(context, namespace, markedAsChecked(workload, incoming));
+    else if (live.spec.replicas === 0) await putObject(context, namespace, workload);
     else if (deepEqual(live.spec.template, workload.spec.template)) await restoreManagers(context, namespace, workload);
   }
   await moveProtection(context, namespace, migration);
