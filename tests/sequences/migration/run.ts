@@ -118,7 +118,9 @@ class Migration extends Sequence {
     scene.trace?.(`=> ${status} after ${process.writes} writes`);
     this.output.push(...process.output);
     this.asksForOlderData ||= command in CAUSES && status !== 'refused';
-    const isOvertaken = process.isOvertaken || fault?.kind === 'pause' || scene.hasDeletedData;
+    // Without the record of a migration, `use` knows nothing of another chart that the user has applied.
+    const isUnrelated = command === 'use' && scene.isMisapplied && !scene.kept.some(({ migration }) => migration);
+    const isOvertaken = isUnrelated || process.isOvertaken || fault?.kind === 'pause' || scene.hasDeletedData;
     if (status === 'completed' && !isOvertaken && (call.goal || isCalm))
       this.#judgeSuccess(command, call.goal, result.warnings);
     if (status === 'completed' && call.goal && !isOvertaken && process.writes > 2) this.#judgeStrays(command, result);
