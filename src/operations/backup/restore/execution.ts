@@ -18,7 +18,7 @@ import { CheckFailed, LOG_CONTENTS } from './checks.ts';
 import { explainKill } from './killed.ts';
 import { checkStillStopped } from './overwrite.ts';
 import { journalKey, type Plan } from './plan.ts';
-import { warnOfUnsaved } from './record.ts';
+import { continueHistory, warnOfUnsaved } from './record.ts';
 import { type RestoreResult, resultOf } from './result.ts';
 import { rollBack, watchAbandonedTests } from './roll-back.ts';
 import type { Run } from './run.ts';
@@ -121,6 +121,13 @@ export class Execution {
       if (step === this.#plan.loading.at(-1)) await journal.save({ phase: 'prepared', checks: [...found.checks] });
       if (this.#steps.length === 0 && this.#run.swaps?.savesCopy === false) warnOfUnsaved(this.#run);
     }
+  }
+
+  /** Call it after the last step of every workload. @throws OperationError if another run has taken over */
+  async recordLineage(): Promise<void> {
+    await continueHistory(this.#run, this.#plan.state.startedAt);
+    // The last writes only warn if they fail, also if the cause is the lost lock.
+    this.#run.journal.lost.signal.throwIfAborted();
   }
 
   /** Whether clients may have written to the restored workload. If so, a failed restore does not delete it. */

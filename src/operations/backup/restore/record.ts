@@ -52,10 +52,7 @@ export function warnOfUnsaved({ context }: Run): void {
 }
 
 /** Marks a workload that has taken its source's place, so that its backups continue the same history. */
-export async function continueHistory(
-  { context, target, stored: { backup } }: Omit<Run, 'journal'>,
-  readAt: string,
-): Promise<void> {
+export async function continueHistory({ context, target, stored: { backup } }: Run, readAt: string): Promise<void> {
   const { client, clock } = context;
   const { namespace, set, test } = target;
   const { statefulSet: name, uid } = backup.spec;

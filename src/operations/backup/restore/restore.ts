@@ -26,7 +26,6 @@ import { inOrder, stagesOf } from './order.ts';
 import { warnOfRootVolumes } from './own-volumes.ts';
 import { partsOf } from './parts.ts';
 import { type Plan, planOf, type Request, type RestoreOptions, requestOf } from './plan.ts';
-import { continueHistory } from './record.ts';
 import { LogCutShort } from './recover.ts';
 import { SAVE_LOG, sourceOfRest, withRestOfLog } from './rest-of-log.ts';
 import { applicationResult, omissionsOf, type RestoreResult } from './result.ts';
@@ -190,6 +189,7 @@ async function execute(context: Context, request: Request, plans: readonly Plan[
   const isJudged = test && options.member === undefined && options.start !== false;
   try {
     for (const { workload, before } of stagesFor(plans)) await executions[workload]!.advance(before);
+    for (const each of executions) await each.recordLineage();
   } catch (error) {
     // Record corruption even outside a test, so that retention and the recovery windows stop counting on that data.
     const corrupt = [error, (error as Error).cause].find((each) => each instanceof CorruptBackup);
@@ -222,7 +222,6 @@ async function execute(context: Context, request: Request, plans: readonly Plan[
     }
     throw error;
   }
-  for (const { run, state } of plans) await continueHistory(run, state.startedAt);
   if (!test && request.undoes === undefined) await context.job?.complete(completionOf(request, executions));
   const results: RestoreResult[] = [];
   for (const each of executions.toReversed()) results.unshift(await each.finish());
