@@ -81,14 +81,19 @@ async function store(run: Run, history: History, write = withHistoryOf): Promise
 }
 
 /** Saves the history of an unfinished change. Call it before the journal is deleted. */
-export async function keepMemory(run: Run): Promise<void> {
+export async function saveMemory(run: Run): Promise<void> {
   const { context, options, journal } = run;
   const { history = [] } = journal.state.memory ?? {};
   if (history.length > 0 && !options.dryRun) {
     const policy = await readPolicyOf(context.client, options.namespace, options.name).catch(unlessForbidden);
     await store(run, history, recordsLoss(policy?.status?.history) ? withDelegated : withHistoryOf);
   }
-  if (recordsLoss(history)) context.warn(LOSS_ADVICE);
+}
+
+/** Like `saveMemory`, and warns of a loss. */
+export async function keepMemory(run: Run): Promise<void> {
+  await saveMemory(run);
+  if (recordsLoss(run.journal.state.memory?.history)) run.context.warn(LOSS_ADVICE);
 }
 
 /** Saves the history if it shows a loss of data, which new writes could hide from a later run. */

@@ -37,7 +37,7 @@ import { confirmOutcome, confirmUnchanged, keepShortfall, recordOutcome, standin
 import { rereadIfUnhealthy } from './gate/patience.ts';
 import { advanceLedger, awaitReturn, concludeRestart, confirmRestarts, untilHealthy } from './gate/restart.ts';
 import { look, type View } from './gate/view.ts';
-import { acceptLoss, dropMemory, keepLoss, keepMemory, recall } from './memory.ts';
+import { acceptLoss, dropMemory, keepLoss, keepMemory, recall, saveMemory } from './memory.ts';
 import { settleSet } from './set/replace.ts';
 import { RestartUndone } from './set/revert.ts';
 import { settle } from './settle.ts';
@@ -157,7 +157,7 @@ async function takeOver(
     context.report({ kind: 'step', step, description });
     await settle(run, onceStarted);
     await keepShortfall(run);
-    await keepMemory(run);
+    await (accepts(options, 'data-loss') ? saveMemory(run) : keepMemory(run));
     await run.journal.release(false);
   } finally {
     await run.journal.release(true);
