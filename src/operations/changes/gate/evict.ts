@@ -25,7 +25,7 @@ import { hold, release, untilStopped } from './hold.ts';
 import { downtimeOf, type Judge, judgeRestart, whyNotBack, whyRolesMayRevert } from './judge.ts';
 import { keepLogFor } from './keep-log.ts';
 import { overridePolicy, withdrawOverride } from './override.ts';
-import { checkSideEffects, type Intent } from './side-effects.ts';
+import { checkNewPods, checkSideEffects, type Intent } from './side-effects.ts';
 import { soak, whyUnsteady } from './soak.ts';
 import { whyStuck } from './stuck.ts';
 import { databaseOf, look, memberIn, type View } from './view.ts';
@@ -164,8 +164,7 @@ export async function planStops(
       view = await look(run, { member: name });
     }
   const { snapshot } = view;
-  // Skip the side-effect checks for a repair, which has its own judge and replaces the member's data.
-  const effects = gate.judge ? [] : await checkSideEffects(run, view, members, gate);
+  const effects = await (gate.judge ? checkNewPods(run, view, members) : checkSideEffects(run, view, members, gate));
   const pods = { ...PODS, namespace: run.options.namespace };
   const risk =
     'no profile that you can read matches this workload, so only readiness and disruption budgets decide when a member may stop';

@@ -89,17 +89,24 @@ async function byFiles(run: Run, { snapshot }: View, { name, pod }: Member): Pro
   return { dangers, notes: [] };
 }
 
+const isServing = ({ pod }: Member): boolean => pod !== null && isReady(pod);
+
+/** Why the members that serve now would get no new pod. */
+async function obstaclesToPods(run: Run, set: StatefulSet, members: readonly Member[]): Promise<string[]> {
+  const serving = members.find(isServing);
+  if (serving === undefined) return [];
+  return [
+    await missingReference(run, set),
+    await podRejection(run, set, serving.name),
+    await whyNoRestartFits(run.context, run.options.namespace),
+  ].filter((each) => each !== undefined);
+}
+
 async function sideEffectsOf(run: Run, view: View, members: readonly Member[], intent: Intent): Promise<SideEffects> {
   const { set = view.snapshot.facts.set, getsVolumes } = intent;
   const found = members.filter(({ pod }) => pod !== null).map((member) => byState(member, view.snapshot, intent));
-  const serving = members.filter(({ pod }) => pod !== null && isReady(pod));
-  const obstacles = serving[0]
-    ? [
-        await missingReference(run, set),
-        await podRejection(run, set, serving[0].name),
-        await whyNoRestartFits(run.context, run.options.namespace),
-      ]
-    : [];
+  const serving = members.filter(isServing);
+  const obstacles: (string | undefined)[] = await obstaclesToPods(run, set, members);
   for (const member of serving) {
     if (isChoked(member.name, view.snapshot)) {
       found.push({ dangers: [], notes: [`${member.name} cannot be asked for its settings while its volume is full`] });
@@ -134,7 +141,15 @@ export async function checkSideEffects(
   members: readonly Member[],
   intent: Intent,
 ): Promise<readonly string[]> {
-  const found = await sideEffectsOf(run, view, members, intent);
+  return risksOf(run, await sideEffectsOf(run, view, members, intent));
+}
+
+/** Like `checkSideEffects`, for a repair. It replaces the members' data, so only their new pods matter. */
+export async function checkNewPods(run: Run, view: View, members: readonly Member[]): Promise<readonly string[]> {
+  return risksOf(run, { ...NONE, dangers: await obstaclesToPods(run, view.snapshot.facts.set, members) });
+}
+
+function risksOf(run: Run, found: SideEffects): readonly string[] {
   const objection = objectionTo(found);
   if (objection !== null && !accepts(run.options, 'side-effects')) refuse(objection);
   return [...found.dangers, ...found.notes];
