@@ -13,6 +13,7 @@ import { accepts, flagFor } from '../custody/risks.ts';
 import { parkedBindings } from '../custody/swap/bindings.ts';
 import { withProofOf } from '../custody/swap/format-1.ts';
 import { warnOfNamedClaims } from '../custody/swap/immutable-fields.ts';
+import { resyncs } from '../custody/swap/replica-sets.ts';
 import { checkWhole } from '../custody/swap/run-swap.ts';
 import { setName, setsIn, type VolumeSet, volumeNames } from '../custody/swap/volume-set.ts';
 import { type UsedVolumes, useWorkloadVolumes } from '../custody/use-kept-volumes.ts';
@@ -31,6 +32,7 @@ import { nameOf, typed } from '../workload/objects.ts';
 import { warnOfNewerSecrets } from '../workload/passwords.ts';
 import { type ChangeState, inSequence, memberOf, type Run, refuse, type Step, type Work } from './change.ts';
 import { planStops } from './gate/evict.ts';
+import { startsFailover } from './gate/failover.ts';
 import type { Judge } from './gate/judge.ts';
 import { steadyCheck } from './gate/restart.ts';
 import type { View } from './gate/view.ts';
@@ -50,6 +52,15 @@ function followsHealthyLeader({ name }: Member, snapshot: PolicySnapshot): boole
   return reportOf(name, snapshot)?.role === 'follower' && whyUnhealthy(leader, snapshot) === null;
 }
 
+/** Why the member would follow another after its restart, and replace the data on its volumes with that leader's. */
+function whyOverwritten({ name }: Member, snapshot: PolicySnapshot): string | undefined {
+  const { data } = snapshot;
+  const leader = leadersOf(snapshot).find((each) => each !== name);
+  if (leader !== undefined) return data && resyncs(data) ? `${leader} leads` : undefined;
+  const hasFollower = allMembers(snapshot).some((each) => reportOf(each.name, snapshot)?.role === 'follower');
+  return hasFollower && startsFailover(name, snapshot) ? 'a failover manager would promote another member' : undefined;
+}
+
 interface Return {
   readonly discard: boolean;
   /** The member's newer data is lost or unusable, so the old volumes may be the best copy. */
@@ -65,6 +76,11 @@ function checkWrites(member: Member, snapshot: PolicySnapshot, kept: VolumeSet, 
   if (hasServed && !isLost)
     refuse(
       `${name} has served from its present volumes, so ${setName(kept)} lacks later writes. Use perdure move to go back with the current data, or mount ${listed(parkedNames(kept))} to read the old files`,
+    );
+  const overwritten = isLost ? whyOverwritten(member, snapshot) : undefined;
+  if (overwritten !== undefined)
+    refuse(
+      `${overwritten}, so ${name} would return as a follower and overwrite ${setName(kept)}, which may have the last copy of lost data. Stop the other members first, or mount ${listed(parkedNames(kept))} to read the old files`,
     );
   const isHarmless = !hasServed && (isUnreadySince(kept, pod) || followsHealthyLeader(member, snapshot));
   if (!discard && !isHarmless)

@@ -72,7 +72,7 @@ async function whyNotRefilled(context: Context, set: StatefulSet, data: SetDataF
 }
 
 /** A Redis replica discards its own data when it connects, so it needs no new volume. */
-const resyncs = (data: SetDataFacts): boolean => identityKinds(data).includes('stream');
+export const resyncs = (data: SetDataFacts): boolean => identityKinds(data).includes('stream');
 
 const leftBehind = (set: StatefulSet, why: string): string =>
   `the replicas in ${referenceTo(set)} keep their present data, because ${why}. Seed them again from the primary`;
