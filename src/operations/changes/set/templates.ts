@@ -1,5 +1,6 @@
 import { deepEqual } from '../../../base/json.ts';
 import type { KubeObject } from '../../../schema/object.ts';
+import { reason } from '../../base/reason.ts';
 import { listed } from '../../base/text.ts';
 import { nameOf } from '../../workload/objects.ts';
 import { NO_WORK, type Run, type Work } from '../change.ts';
@@ -32,7 +33,20 @@ export async function planTemplates(
   // instead of failing.
   const obstacle = whyNotReplaceable(set) ?? (busy?.reason === 'StatefulSetNotObserved' ? undefined : busy?.message);
   if (obstacle !== undefined) {
-    run.context.warn(`the volumeClaimTemplate does not get ${value}, because ${obstacle}`);
+    run.context.warn(
+      reason(
+        'ManifestsDiffer',
+        {
+          subject: `sts/${nameOf(set)}`,
+          fields: ['volumeClaimTemplates'],
+          command: run.journal.state.command,
+          value,
+          obstacle,
+        },
+        (p) =>
+          `the volumeClaimTemplate does not get ${p.value}, because ${p.obstacle}. Manifests with ${p.value} may be rejected until ${p.subject} is recreated. Once that is possible, run: ${p.command}`,
+      ),
+    );
     return NO_WORK;
   }
   await admitted(run, change(set));
