@@ -14,6 +14,7 @@ import { checkNoSuccessor, checkNotMigrated } from '../../custody/migration/side
 import type { Recovery, Remains } from '../../custody/recover.ts';
 import { recover } from '../../custody/recover.ts';
 import { withSwapLock } from '../../custody/swap/lock.ts';
+import { endOf } from '../../custody/swap/swap.ts';
 import type { Swap } from '../../custody/swap/volume-set.ts';
 import { setName, setsIn, unfinishedSwap } from '../../custody/swap/volume-set.ts';
 import { nameOf } from '../../workload/objects.ts';
@@ -128,7 +129,7 @@ export async function abandonedSwap(
   const kept = sets.find(({ id }) => id === state.swap?.kept);
   // The user has chosen the incoming volumes of a swap that no restore began.
   const isOfRestore = unfinished?.incoming.isUnused || unfinished?.outgoing === kept;
-  const back = (isOfRestore ? unfinished?.outgoing : unfinished?.incoming) ?? kept;
+  const back = (isOfRestore ? unfinished?.outgoing : unfinished && (await endOf(context, unfinished))) ?? kept;
   const recovery = recover(state, {
     isWanted: kept !== undefined && state.id === wanted.id,
     replacement: swappedData(state, unfinished, await currentOf(context, target), state.logPieces === wanted.logPieces),

@@ -41,12 +41,12 @@ export async function displacedBy(context: Context, incoming: VolumeSet): Promis
   return Promise.all(claims.map(async (each) => bindingOf(successorOf(each), await volumeOf(context, each), each)));
 }
 
-export async function checkWhole(context: Context, set: VolumeSet): Promise<void> {
+export async function checkWhole(context: Context, set: VolumeSet, advice = ''): Promise<void> {
   for (const binding of set.bindings) {
     const why = await whyLost(context, set, binding);
     if (why !== null)
       throw new OperationError(
-        `volume set ${setName(set)} is incomplete: PersistentVolume ${binding.volume?.name}, for claim ${nameOf(binding.claim)}, ${why}`,
+        `volume set ${setName(set)} is incomplete: PersistentVolume ${binding.volume?.name}, for claim ${nameOf(binding.claim)}, ${why}${advice}`,
       );
   }
 }
@@ -79,6 +79,9 @@ export async function withoutLost(context: Context, set: VolumeSet): Promise<Vol
     bindings.push((await whyLost(context, set, each)) === null ? each : { claim: each.claim });
   return { ...set, bindings };
 }
+
+export const hasAllVolumes = async (context: Context, set: VolumeSet): Promise<boolean> =>
+  volumeNames(await withoutLost(context, set)).length === volumeNames(set).length;
 
 const stemOf = ({ id }: VolumeSet): string => id.replace(/-\w+$/, '');
 

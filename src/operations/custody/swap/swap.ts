@@ -34,7 +34,7 @@ import { withPresentFields } from './immutable-fields.ts';
 import { checkSwappable } from './preflight.ts';
 import { claimsIn, deleteRetained, restorePolicies } from './rebind.ts';
 import { saveChangedConfiguration } from './recreated.ts';
-import { checkWhole, contested, displacedBy, isCommitted, runSwap, withoutLost } from './run-swap.ts';
+import { checkWhole, contested, displacedBy, hasAllVolumes, isCommitted, runSwap, withoutLost } from './run-swap.ts';
 import {
   type Binding,
   commandFor,
@@ -247,6 +247,29 @@ async function mayHaveServed(context: Context, swap: Swap): Promise<boolean> {
   return isCommitted(context, { bindings: sortNewcomers(swap, await displacedBy(context, swap.incoming)).outgoing });
 }
 
+/** The side on which an unfinished swap can end. One whose incoming volumes are gone can only be undone. */
+export const endOf = async (context: Context, { outgoing, incoming }: Swap): Promise<VolumeSet> =>
+  (await hasAllVolumes(context, incoming)) ? incoming : outgoing;
+
+/**
+ * What can be put into service of `set`. If an unfinished swap has to return to it, the claim of a deleted volume starts
+ * empty. The swap's incoming volumes are then kept, because they may have the last copy of that data.
+ * @throws OperationError if a volume is gone in any other case
+ */
+async function remainsOf(context: Context, set: VolumeSet, isUndo: boolean): Promise<VolumeSet> {
+  if (await hasAllVolumes(context, set)) return set;
+  const swap = unfinishedSwap(await setsIn(context, set.namespace), nameOf(set.workload));
+  const end = swap && (isUndo ? swap.outgoing : await endOf(context, swap));
+  if (swap === undefined || end?.id !== set.id) {
+    const advice = end && !end.isUnused ? `. To end the unfinished swap: ${commandFor('use', end)}` : '';
+    await checkWhole(context, set, advice);
+    return set;
+  }
+  context.warn(`a volume of ${nameOf(set.workload)} was deleted during the swap, so its claim starts empty`);
+  await updateSet(context, swap.incoming, { isUnused: false });
+  return withoutLost(context, set);
+}
+
 interface Use {
   /** Whether to start the workload. By default, it starts if it existed when the volumes left service. */
   readonly starts?: boolean;
@@ -259,23 +282,23 @@ interface Use {
 }
 
 /**
- * Puts the volume set `incoming` into service, together with its recorded workload and configuration. The caller must
+ * Puts the volume set `wanted` into service, together with its recorded workload and configuration. The caller must
  * hold the workload's lock.
  * @param reason is recorded with the outgoing volume set
  * @returns the outgoing volume set, or undefined if that set was deleted because no workload had used it
  */
 export async function useSet(
   context: Context,
-  incoming: VolumeSet,
+  wanted: VolumeSet,
   reason: string,
-  { starts = incoming.workloadUid !== undefined, keepsFields, beforeStop, isUndo = false }: Use = {},
+  { starts = wanted.workloadUid !== undefined, keepsFields, beforeStop, isUndo = false }: Use = {},
 ): Promise<VolumeSet | undefined> {
+  const incoming = await remainsOf(context, wanted, isUndo);
   const { namespace, workload } = incoming;
   const unfinished = unfinishedSwap(await setsIn(context, namespace), nameOf(workload));
   const others = Object.values<VolumeSet>({ ...unfinished }).filter(({ id }) => id !== incoming.id);
   if (others.length > 1)
     throw new OperationError(`another swap is unfinished. Undo it first: ${commandFor('use', unfinished!.outgoing)}`);
-  await checkWhole(context, incoming);
   const objects = await objectsOf(context, incoming);
   for (const each of unfinished === undefined ? objects : [])
     await putObject(context, namespace, each, { dryRun: true }).catch(
@@ -324,16 +347,6 @@ export async function useSet(
   return undefined;
 }
 
-/**
- * Undoes a swap, as `useSet` does. If the user has deleted one of the old volumes meanwhile, its claim starts empty, and
- * the new volumes are kept, because they may have the last copy of its data.
- */
-export async function undoSwap(context: Context, old: VolumeSet, reason: string): Promise<VolumeSet | undefined> {
-  const staged = (await setsIn(context, old.namespace)).find(({ id }) => id === old.replacedBy);
-  const remaining = staged === undefined ? old : await withoutLost(context, old);
-  if (staged !== undefined && volumeNames(remaining).length < volumeNames(old).length) {
-    context.warn(`a volume of ${nameOf(old.workload)} was deleted during the swap, so its claim starts empty`);
-    await updateSet(context, staged, { isUnused: false });
-  }
-  return useSet(context, remaining, reason, { isUndo: true });
-}
+/** Undoes a swap, even if the user has deleted one of the old volumes meanwhile. */
+export const undoSwap = (context: Context, old: VolumeSet, reason: string): Promise<VolumeSet | undefined> =>
+  useSet(context, old, reason, { isUndo: true });
