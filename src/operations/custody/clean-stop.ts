@@ -9,6 +9,7 @@ import { listed, shortened } from '../base/text.ts';
 import type { DataProfile } from '../databases/profile.ts';
 import { shell } from '../databases/shell/script.ts';
 import { memberTransport } from '../members/transport.ts';
+import { isSaveOutdated, MARGIN_SECONDS } from '../policy/write-pause.ts';
 import { type Sighting, trackPod } from './pod-tracker.ts';
 import { flagFor } from './risks.ts';
 
@@ -16,8 +17,6 @@ const SAVE_MS = 60 * 60_000;
 /** How long the question of what is at stake, with its checkpoint, may take. */
 const ASK_MS = 10 * 60_000;
 const PATIENCE_MS = 3000;
-/** Time for the request to reach the kubelet, on top of the grace period. */
-const MARGIN_SECONDS = 15;
 const SIGKILLED = 137;
 
 /** A server removes its PID file as the last step of a clean shutdown. */
@@ -103,6 +102,7 @@ interface Preparation {
   readonly atStake: readonly string[];
   readonly shutDown?: readonly string[] | undefined;
   readonly sealedUntil?: number | undefined;
+  readonly savedAt?: number | undefined;
 }
 
 async function askWhatIsAtStake({ signal }: Context, member: StoppingMember): Promise<Preparation> {
@@ -125,17 +125,18 @@ async function askWhatIsAtStake({ signal }: Context, member: StoppingMember): Pr
 export async function prepareStop(context: Context, member: StoppingMember): Promise<MemberStop | undefined> {
   const { atStake: unlogged, shutDown } = await askWhatIsAtStake(context, member);
   const sealedUntil = await saveMember(context, member);
+  const savedAt = sealedUntil === undefined ? undefined : context.clock.now();
   const atStake = sealedUntil === undefined ? unlogged : [...unlogged, 'the writes since it was saved'];
   if (atStake.length === 0 && shutDown === undefined) return undefined;
   const look = await trackPod(context, member.pod, atStake.length > 0);
-  return new MemberStop(context, member, { atStake, shutDown, sealedUntil }, look);
+  return new MemberStop(context, member, { atStake, shutDown, sealedUntil, savedAt }, look);
 }
 
 /** Follows the stop of one leader. */
 export class MemberStop {
   readonly #context: Context;
   readonly #member: StoppingMember;
-  readonly #prepared: Preparation;
+  #prepared: Preparation;
   readonly #look: () => Promise<Sighting>;
   #signal: Ending['signal'] = 'unsent';
   #since: number | undefined;
@@ -150,6 +151,19 @@ export class MemberStop {
 
   get mayLoseWrites(): boolean {
     return this.#prepared.atStake.length > 0;
+  }
+
+  /**
+   * Call it after any work between `prepareStop` and the request to stop. Returns whether the member was saved again.
+   * @throws OperationError as `saveMember` does
+   */
+  async saveIfOutdated(): Promise<boolean> {
+    const { clock } = this.#context;
+    const { savedAt } = this.#prepared;
+    if (savedAt === undefined || !isSaveOutdated(savedAt, clock.now())) return false;
+    const sealedUntil = await saveMember(this.#context, this.#member);
+    this.#prepared = { ...this.#prepared, sealedUntil, savedAt: clock.now() };
+    return true;
   }
 
   /** Why the stop may have lost acknowledged writes. Null if it has not, or `follow` has not yet returned true. */

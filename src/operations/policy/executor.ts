@@ -55,7 +55,7 @@ export class Executor {
     // An earlier pod's copy stays on record until it has been judged.
     const isFree = status.restart === undefined || status.restart.uid === permit?.uid;
     const restarts = isUpdate && isFree && found.snapshot.facts.members.some(({ name }) => name === permit.member);
-    const begun = restarts ? await beginRestart(this.#database, found, permit.member) : undefined;
+    const begun = restarts ? await beginRestart(this.#database, found, permit.member, this.#options.clock) : undefined;
     const next = begun ? withRestart(status, begun, found.snapshot.now) : status;
     await this.#store(found, next, decision.events, decision.overrideUsed === true);
     await this.#writePartitions(found, decision.partition);

@@ -2,6 +2,7 @@
 // pod template is the user's, so the data goes to where the new settings look for it.
 
 import { isTerminating } from '../../api/shared/pod-state.ts';
+import type { Clock } from '../../base/clock.ts';
 import { parseTime } from '../../base/time.ts';
 import type { PolicyStatus, RestartStatus } from '../base/data-policy.ts';
 import { ACCEPT_DATA } from '../base/data-policy.ts';
@@ -15,10 +16,9 @@ import { HOLD_SECONDS, RestartCopy } from './restart-copy.ts';
 import { governedMembers } from './sets.ts';
 import { leadersOf, reportOf } from './snapshot.ts';
 import { withEvents } from './status.ts';
+import { isSaveOutdated, MARGIN_SECONDS } from './write-pause.ts';
 
 const SAVE_MS = 60 * 60_000;
-/** Time for the StatefulSet controller and the kubelet to act, on top of the grace period. */
-const MARGIN_SECONDS = 15;
 
 /** Later, clients may have more at stake in the present data than in the former, so only the user can choose. */
 const PROMPT_MS = 5 * 60_000;
@@ -46,6 +46,7 @@ export async function beginRestart(
   database: DatabaseClient,
   found: Observation,
   member: string,
+  clock: Clock,
 ): Promise<Outcome | undefined> {
   const { profile, spec } = found.snapshot;
   const copies = new RestartCopy(database, found, member);
@@ -54,11 +55,16 @@ export async function beginRestart(
   const { uid = '' } = pod.metadata;
   const seconds = `${(pod.spec.terminationGracePeriodSeconds ?? 30) + MARGIN_SECONDS}`;
   const save = profile!.saveBeforeStop?.map((word) => (word === '{seconds}' ? seconds : word));
-  try {
+  const saveAndKeep = async () => {
     if (save && !reportOf(member, found.snapshot)?.appends) await database.exec(found, member, save, SAVE_MS);
-    const copy = await copies.keep(uid);
-    if (copy === undefined) return undefined;
+    return { savedAt: clock.now(), copy: await copies.keep(uid) };
+  };
+  try {
+    const first = await saveAndKeep();
+    if (first.copy === undefined) return undefined;
     const [error] = await copies.holdFollowers(HOLD_SECONDS);
+    const { copy } = isSaveOutdated(first.savedAt, clock.now()) ? await saveAndKeep() : first;
+    if (copy === undefined) return undefined;
     return {
       restart: { ...copy, member, uid, phase: 'Kept' },
       ...(error && { why: progress.RestartUnprotected({ member, error }) }),

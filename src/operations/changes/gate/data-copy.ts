@@ -3,6 +3,7 @@
 import { OperationError } from '../../base/context.ts';
 import type { DataCopy } from '../../base/data-policy.ts';
 import { shortened } from '../../base/text.ts';
+import type { MemberStop } from '../../custody/clean-stop.ts';
 import { recordsLoss } from '../../custody/losses.ts';
 import { accepts, flagFor } from '../../custody/risks.ts';
 import { appendedHint, progress } from '../../policy/reasons.ts';
@@ -31,19 +32,24 @@ async function holdFollowers({ context }: Run, copies: RestartCopy, seconds: num
 /** Ends the holds that a failed restart has left. */
 export const releaseFollowers = (run: Run, view: View): Promise<void> => holdFollowers(run, copiesIn(run, view, ''), 0);
 
-/** Call it for a leader that is saved and about to stop. If no copy can be made, the change goes on with a warning. */
-export async function keepCopy(run: Run, view: View, member: string): Promise<void> {
-  const { context, journal } = run;
-  const copies = copiesIn(run, view, member);
-  if (!copies.isNeeded) return;
+/** Returns whether there is a copy. If none can be made, the change goes on with a warning. */
+async function makeCopy({ context, journal }: Run, copies: RestartCopy, member: string): Promise<boolean> {
   const copy = await copies
     .keep(journal.state.disruption!.uid)
     .catch(({ message }: Error) =>
       context.warn(`no copy of the data of ${member} can be kept during its restart: ${shortened(message)}`),
     );
-  if (!copy) return;
-  await journal.save({ disruption: { ...journal.state.disruption!, copy } });
-  await holdFollowers(run, copies, HOLD_SECONDS);
+  if (copy) await journal.save({ disruption: { ...journal.state.disruption!, copy } });
+  return Boolean(copy);
+}
+
+/** Call it for a leader that is saved and about to stop. */
+export async function keepCopy(run: Run, view: View, member: string, stop: MemberStop | undefined): Promise<void> {
+  const copies = copiesIn(run, view, member);
+  if (!copies.isNeeded) return;
+  if (await makeCopy(run, copies, member)) await holdFollowers(run, copies, HOLD_SECONDS);
+  // A follower on a dead node takes longer to fail than the leader's writes stay paused.
+  if (await stop?.saveIfOutdated()) await makeCopy(run, copies, member);
 }
 
 export const whereKept = (member: string, { path, source }: DataCopy): string =>

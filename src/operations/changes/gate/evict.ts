@@ -261,7 +261,7 @@ export async function evictMember(run: Run, name: string, gate: Gate, holds: boo
     if (report?.role === 'follower' && !isRepair) await keepLogFor(run, name, view.snapshot);
     stop = await prepareLeader(run, view, name, gate);
     // A member that is held gets other volumes, and its present ones are kept.
-    if (!holds) await keepCopy(run, view, name);
+    if (!holds) await keepCopy(run, view, name, stop);
     failsOver = !isRepair && startsFailover(name, view.snapshot);
     if (holds || failsOver || stop?.mayLoseWrites) await hold(run, pod);
     const refusal = await evict(run, pod, false);

@@ -31,6 +31,7 @@ export async function saveMembers(context: Context, set: StatefulSet, onLoss = c
   const prepared = await Promise.all(leaders.map((each) => prepareStop(context, each)));
   await Promise.all(members.filter((each) => !leaders.includes(each)).map((each) => saveMember(context, each)));
   const stops = new Set(prepared.filter((stop) => stop !== undefined));
+  await Promise.all([...stops].map((stop) => stop.saveIfOutdated()));
   return async () => {
     for (const stop of stops) {
       if (!(await stop.follow())) continue;
