@@ -129,7 +129,13 @@ describe.skipIf(!kubectl || !hasPostgres)('migrate', { concurrent: true }, () =>
     expect(atob((await kube.json(['get', 'secret', 'new'])).data.new)).toBe('present');
 
     await kube.ok(['delete', 'secret', 'old']);
-    const { kept } = await perdure(['volumes', 'use', result.keptVolumes[0]]);
+    await sql(
+      'sts/new',
+      "create subscription feed connection 'host=127.0.0.1' publication orders with (connect = false)",
+    );
+    const goBack = ['volumes', 'use', result.keptVolumes[0]];
+    await expect(perdure(goBack)).rejects.toThrow(/subscription feed has moved on/);
+    const { kept } = await perdure([...goBack, '--accept=replication-progress']);
     expect(await sql('deploy/old', state)).toBe('500|7MB|1');
     await expect(perdure(['volumes', 'release', kept])).rejects.toThrow(/only-copy/);
   });

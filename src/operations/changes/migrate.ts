@@ -12,9 +12,11 @@ import {
   OperationError,
   type PlannedStep,
   transfersOf,
+  uncancellable,
 } from '../base/context.ts';
 import { nullIfMissing } from '../base/reads.ts';
 import { requestedBytes, suggestJob } from '../base/running-job.ts';
+import { shortened } from '../base/text.ts';
 import { abandonedJournal, checkNoRival, type FoundJournal } from '../custody/journal.ts';
 import { checkNotMigrated, hasSameLayout, latestMigration, successorText } from '../custody/migration/sides.ts';
 import { whyNoRecordsFit } from '../custody/quota.ts';
@@ -157,6 +159,21 @@ const findingsOf = ({ pauseSeconds, notes, differences }: Rehearsal): readonly s
 
 const differenceText = ({ setting, from, to }: Difference): string => `${setting} changes from "${from}" to "${to}"`;
 
+/** Undoes a failed cut-over, and waits until the source serves again. */
+async function afterFailure(run: MigrationRun, error: unknown): Promise<never> {
+  const { context, journal } = run;
+  if (journal.state.cutOver === undefined || context.signal.aborted) throw error;
+  context.report({ kind: 'waiting', reason: `undoing the migration: ${shortened((error as Error).message)}` });
+  const whyDown = async (): Promise<string | undefined> => {
+    await settle({ ...run, context: uncancellable(context) });
+    const set = journal.state.keptVolumes?.length ? null : await liveSource(run);
+    return set === null ? undefined : (await confirmServing(context, set))?.why;
+  };
+  const why = await whyDown().catch(({ message }: Error) => message);
+  if (why !== undefined) context.warn(`${subjectOf(run.options)} is not seen to serve again: ${why}`);
+  throw error;
+}
+
 async function carryOut(run: MigrationRun, source: Source, method: Method): Promise<MigrateResult> {
   const { context, options, journal } = run;
   const unchanged = `${subjectOf(options)} was not changed`;
@@ -200,7 +217,9 @@ async function carryOut(run: MigrationRun, source: Source, method: Method): Prom
     if (options.rehearseOnly) return rest;
     await confirm(options, rest);
     announce(run, cutOver);
-    const { pauseSeconds, description, notes } = await method.run(run);
+    const { pauseSeconds, description, notes } = await method
+      .run(run)
+      .catch((error: unknown) => afterFailure(run, error));
     const { keptVolumes } = await conclude(run, (await keptBy(run))!);
     const differences = differencesOf(source.description.setting, description.setting);
     // The terminal of a Job has seen no findings.

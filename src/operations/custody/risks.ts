@@ -92,7 +92,7 @@ export const RISKS = {
   },
   'replication-progress': {
     harm: 'PostgreSQL forgets the position of replication origins, logical slots or subscriptions. Logical replication may then skip changes, or apply them twice.',
-    commands: '`upgrade`, `migrate`',
+    commands: '`upgrade`, `migrate`, `volumes use`',
   },
   'locked-accounts': {
     harm: 'Some accounts can no longer log in, such as those of MySQL that use `mysql_native_password`.',

@@ -6,7 +6,9 @@ import { type Context, contextOf, lending, type OperationContext, OperationError
 import type { Deployment, StatefulSet } from '../base/observed.ts';
 import { nullIfMissing } from '../base/reads.ts';
 import { reason } from '../base/reason.ts';
-import { shellQuote } from '../base/text.ts';
+import { listed, shellQuote } from '../base/text.ts';
+import { migrationOf } from '../databases/day-two.ts';
+import { clusterAccess } from '../workload/cluster-access.ts';
 import { workloadOf } from '../workload/database.ts';
 import { liveVersionOf, nameOf, typed } from '../workload/objects.ts';
 import { warnOfNewerSecrets, warnOfRejectedPasswords } from '../workload/passwords.ts';
@@ -57,6 +59,25 @@ async function checkReplicas(context: Context, { namespace, workload }: VolumeSe
   if (why)
     throw new OperationError(
       `nothing was changed: ${why}. Save what you need, and then pass ${flagFor('replica-data')}`,
+    );
+}
+
+/** @throws OperationError if older data would leave a gap in logical replication. A leader that is down only gets a warning. */
+async function checkSharedPositions(context: Context, set: StatefulSet): Promise<void> {
+  const { profile } = await workloadOf(context, set);
+  const command = migrationOf(profile?.name)?.sharedPositions;
+  if (profile === undefined || command === undefined || context.accepted?.includes('replication-progress')) return;
+  const session = await clusterAccess(context, set, profile).session();
+  const answers = await Promise.allSettled(session.members.map((each) => session.exec(each, command)));
+  const printed = answers.flatMap((each) => (each.status === 'fulfilled' ? each.value : []));
+  const streams = [...new Set(printed.flatMap((each) => each.split('\n')).filter(Boolean))];
+  if (printed.length === 0)
+    context.warn(
+      'no member could be asked about logical replication. If it uses any, both ends have to be synchronized again',
+    );
+  else if (streams.length > 0)
+    throw new OperationError(
+      `nothing was changed: the other end of ${listed(streams)} has moved on since these volumes were in service, so the two would differ for good. To go back, and synchronize them again yourself, pass ${flagFor('replication-progress')}`,
     );
 }
 
@@ -121,6 +142,7 @@ async function checkUse(
   const current = isUnfinished ? null : await liveVersionOf(context, set.namespace, inService.workload);
   if (current === null) return;
   await checkCanStop(context, current);
+  await checkSharedPositions(context, typed(current));
   if (set.migration !== undefined) return checkOtherSide(context, set);
   await checkReplicaSets(context, typed(current));
   await checkServicesFollow(context, typed(current), typed(set.workload), set.objects);

@@ -81,6 +81,8 @@ export interface MigrationDriver {
   readonly contents: Command;
   /** `copy` is the directory with the source's files, beside or inside the data directory of `to`. */
   adoption(from: DescribedServer, to: DescribedServer, copy: string): Promise<Adoption>;
+  /** Prints a line for each stream of changes whose position another server keeps too, so that older data breaks it. */
+  readonly sharedPositions?: Command;
   /** Why empty replicas cannot get the data from their primary. */
   readonly whyNoReplicas?: string;
   readonly dump?: DumpDriver;

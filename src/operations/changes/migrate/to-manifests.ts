@@ -12,7 +12,10 @@ import { firstLabels, keyOfObject } from '../../custody/migration/belongings.ts'
 import { quotasIn, whyPodsExceed } from '../../custody/quota.ts';
 import type { Part } from '../../custody/swap/volume-set.ts';
 import { backupMethodOf } from '../../databases/backup-methods.ts';
+import { rulesOf } from '../../databases/day-two.ts';
 import type { Facts } from '../../databases/migration-driver.ts';
+import { seriesOf, versionIn } from '../../databases/upgrade-paths.ts';
+import { containerFor } from '../../members/select.ts';
 import { readPolicyOf } from '../../policy/reader.ts';
 import { nameOf, typed } from '../../workload/objects.ts';
 import { disowned } from '../../workload/owners.ts';
@@ -126,6 +129,12 @@ async function checkCopy(run: MigrationRun, copy: Source, set: StatefulSet, cont
   if (durableWrite) await member.run(durableWrite).catch(failedTo(run.context, 'the new server cannot write'));
 }
 
+function imageNote({ profile, description: { version } }: Source, image: string): string {
+  const [has, gets] = [version, versionIn(image)].map((each) => seriesOf(each, rulesOf(profile.name)!));
+  const series = gets === undefined ? '. If that is a later release series, the data' : ', so the data';
+  return `version ${version} is replaced by ${image}${has === gets ? '' : `${series} is converted, and the old version cannot take it back`}`;
+}
+
 export async function toManifests(run: MigrationRun, source: Source, parts: readonly Part[]): Promise<Method> {
   const destination = await planDestination(run, source, parts);
   const set = primaryOf(destination);
@@ -146,6 +155,7 @@ export async function toManifests(run: MigrationRun, source: Source, parts: read
     to: referenceTo(set),
     step: `copy the data to a new claim ${nameOf(destination.claim)}, stop ${referenceTo(source.set)}, copy the rest, compare, and start the new ${referenceTo(set)}`,
     risks: [
+      imageNote(source, containerFor(set, destination.profile)?.image ?? ''),
       ...destination.risks,
       ...ofServices,
       ...ofNetwork,

@@ -31,6 +31,9 @@ interface Configuration {
   readonly mappings: string;
 }
 
+/** Each connection would warn of the collation's version, and no standby is there to confirm a commit. */
+const QUIETLY = 'PGOPTIONS=-c client_min_messages=error -c synchronous_commit=local';
+
 const majorOf = ({ description }: DescribedServer): string => /\d+/.exec(description.version)?.[0] ?? '';
 const withoutComments = (text: string): string => text.replace(/^\s*#.*\n?/gm, '');
 
@@ -72,7 +75,7 @@ async function adoption(from: DescribedServer, to: DescribedServer, copy: string
       gets,
     ),
     finish: [
-      ...(hasOtherLibraries && !isUpgrade ? [inEachDatabase(`set synchronous_commit = local;\n${REINDEX_SQL}`)] : []),
+      ...(hasOtherLibraries && !isUpgrade ? [['env', QUIETLY, ...inEachDatabase(REINDEX_SQL)]] : []),
       inServer([ENTRIES, finish]),
     ],
     shutDown: shell(['kill -INT "$(head -n 1 "$1/postmaster.pid")"'], to.description.directory),
@@ -84,5 +87,7 @@ export const postgresqlMigration: MigrationDriver = {
   logIn: (user, address) => shell([logIn], user, address),
   contents: inEachDatabase(`select current_database() as label, 'derived' as of_extension \\gset\n${CONTENTS_SQL}`),
   adoption,
+  sharedPositions: psql(`select 'subscription ' || subname from pg_subscription
+    union all select 'replication slot ' || slot_name from pg_replication_slots where slot_type = 'logical' and not temporary`),
   dump: postgresqlDump,
 };
