@@ -152,7 +152,7 @@ async function checkPermissions({ context, options }: MigrationRun, rehearses: b
 const rehearses = ({ store, rehearsal }: MigrateOptions): boolean => store !== false && rehearsal !== false;
 
 const findingsOf = ({ pauseSeconds, notes, differences }: Rehearsal): readonly string[] => [
-  `expect a pause of about ${pauseSeconds} s, as in the rehearsal`,
+  `expect a pause of about ${pauseSeconds} s, judging by the rehearsal`,
   ...notes,
   ...differences.map(differenceText),
 ];

@@ -38,7 +38,7 @@ import { withStallLimit } from '../wait.ts';
 import { untilAnswering } from './arrival.ts';
 import { type ClosedServer, startClosedServer, withDefaultLimits } from './closed-server.ts';
 import { ask, checkEqual, checkNeeds, fingerprintOf } from './compare.ts';
-import { COPY, type Route, withDirectoryCopy } from './copy.ts';
+import { COPY, type DirectoryCopy, type Route, withDirectoryCopy } from './copy.ts';
 import { type Destination, primaryOf } from './destination.ts';
 import { checkLogins } from './logins.ts';
 import type { Arrival, MigrationRun } from './options.ts';
@@ -206,7 +206,10 @@ async function compare(
 /** Clients may delete this many keys between the last look at the source and its stop. */
 const FEW_ITEMS = 10;
 
-export async function moveFiles(run: MigrationRun, move: FileMove): Promise<Arrival> {
+export async function moveFiles(
+  run: MigrationRun,
+  move: FileMove,
+): Promise<Arrival & Pick<DirectoryCopy, 'liveSeconds'>> {
   const { context, options, journal } = run;
   const { source, destination, route } = move;
   const staged = await stage(run, move);
@@ -217,7 +220,7 @@ export async function moveFiles(run: MigrationRun, move: FileMove): Promise<Arri
   if (volume === null) throw new OperationError(`claim ${nameOf(staged.claim)} has lost its volume`);
   const bindings = [bindingOf(destination.claim, volume, staged.claim)];
   const migration = { own, connection: profile.connection?.secret && profile.connection };
-  const { stopped, last, digest, isWhole } = await withDirectoryCopy(
+  const { stopped, last, liveSeconds, digest, isWhole } = await withDirectoryCopy(
     run,
     { ...staged, source, route },
     async (copy) => {
@@ -232,7 +235,7 @@ export async function moveFiles(run: MigrationRun, move: FileMove): Promise<Arri
         { id, workload, bindings, objects, migration },
         referenceTo(workload),
       );
-      return { stopped, last, ...(await copy.finish()) };
+      return { stopped, last, liveSeconds: copy.liveSeconds, ...(await copy.finish()) };
     },
   );
   const holds = new Map([...last.holds, ...(await adopt(run, source, staged))]);
@@ -251,5 +254,10 @@ export async function moveFiles(run: MigrationRun, move: FileMove): Promise<Arri
   const server = await untilAnswering(run, workload, anyLogin(source), move.waitsForProbes);
   const pauseSeconds = secondsSince(run, stopped.at);
   await checkLogins(context, server, source.working);
-  return { pauseSeconds, notes: staged.notes, description: await ask(server.member, source.driver.describe) };
+  return {
+    pauseSeconds,
+    liveSeconds,
+    notes: staged.notes,
+    description: await ask(server.member, source.driver.describe),
+  };
 }

@@ -1,7 +1,12 @@
 # shellcheck shell=sh
-# Runs in a mover pod, around the passes of volumes/copy.sh.
+# The work around the passes of volumes/copy.sh. `sizes` runs in a database's container, and the rest in a mover.
 set -e
 case $1 in
+  sizes)
+    sum() { total=0; while read -r size _; do total=$((total + size)); done; echo "$total"; }
+    # Files may vanish meanwhile.
+    find "$2" -type f -exec du -k {} + 2>/dev/null | sum
+    find "$2" -type f -mmin -1 -exec du -k {} + 2>/dev/null | sum ;;
   make) mkdir "$2" ;;
   # Lists what the volume $2 has outside the directory $3. An entrypoint's markers are empty, and do not count.
   outside) find "$2" -path "$3" -prune -o -type d ! -readable -prune ! -name lost+found -printf '%P\n' -o -type f -size +0 -printf '%P\n' | head -n 20 ;;

@@ -10,7 +10,7 @@ import { deniedConnection } from '../../base/facts/network-policies.ts';
 import { unlessForbidden } from '../../base/reads.ts';
 import { listed } from '../../base/text.ts';
 import { flagFor } from '../../custody/risks.ts';
-import { compact } from '../../databases/shell/script.ts';
+import { compact, shell } from '../../databases/shell/script.ts';
 import { Movers } from '../../movers/mover.ts';
 import { READER, VOLUMES } from '../../movers/mover-pod.ts';
 import { nameOf } from '../../workload/objects.ts';
@@ -49,6 +49,8 @@ interface Ends {
 }
 
 export interface DirectoryCopy {
+  /** How long the copy took while the source served. */
+  readonly liveSeconds: number;
   /** Copies the rest once the source has stopped, and stops the movers. `isWhole` is false if other files stay behind. */
   finish(): Promise<{ readonly digest: string; readonly isWhole: boolean }>;
 }
@@ -104,8 +106,10 @@ export async function withDirectoryCopy<T>(
       return copy;
     };
     const early = isOffline ? undefined : await connect();
+    const began = context.clock.monotonic();
     if (early !== undefined) await copyLive(context, early);
     return await use({
+      liveSeconds: (context.clock.monotonic() - began) / 1000,
       async finish() {
         const copy = early ?? (await connect());
         const digest = await finishCopy(context, copy, options.checksums === true);
@@ -126,6 +130,17 @@ export async function withDirectoryCopy<T>(
   } finally {
     await stopMovers(false);
   }
+}
+
+/** The sizes in KiB of a server's data files, and of those written in the last minute, which a last pass copies again. */
+export async function sizesIn({
+  member,
+  description,
+}: Source): Promise<{ readonly all: number; readonly busy: number }> {
+  const [all = Number.NaN, busy = Number.NaN] = (await member.text(shell([script], 'sizes', description.directory)))
+    .split('\n')
+    .map(Number);
+  return { all, busy };
 }
 
 export async function planRoute(

@@ -27,7 +27,7 @@ export interface MigrateResult extends ChangeResult {
   /** Where the database is going, such as `sts/db` or `svc/db-rw`. */
   readonly to?: string | undefined;
   readonly backup?: string | undefined;
-  /** How long the rehearsal's copy was down. */
+  /** The pause that the rehearsal predicts. */
   readonly expectedPauseSeconds?: number | undefined;
   /** How long the database was down, if this run did the whole cut-over. */
   readonly pauseSeconds?: number | undefined;

@@ -29,7 +29,7 @@ import { untilAnswering } from './arrival.ts';
 import { moveFiles } from './by-files.ts';
 import { checkReachable, planServices } from './clients.ts';
 import { ask, checkEqual, checkNeeds, expectedSettings } from './compare.ts';
-import { planRoute } from './copy.ts';
+import { planRoute, sizesIn } from './copy.ts';
 import { type Destination, planDestination, primaryOf } from './destination.ts';
 import type { Method, MigrationRun } from './options.ts';
 import { anyLogin, checkSource, type Source } from './source.ts';
@@ -167,6 +167,7 @@ export async function toManifests(run: MigrationRun, source: Source, parts: read
     async rehearse(within, copy) {
       const ofCopy = destinationOfCopy(destination, source, copy);
       const { holds } = await ask(copy.member, copy.driver.contents);
+      const { all } = await sizesIn(copy);
       const notes: string[] = [];
       let empty: Facts = new Map();
       const arrival = await moveFiles(within, {
@@ -190,7 +191,13 @@ export async function toManifests(run: MigrationRun, source: Source, parts: read
         migrated: arrival.description.setting,
         empty,
       });
-      return { ...arrival, description: { ...arrival.description, setting }, notes: [...arrival.notes, ...notes] };
+      // The copy has no clients, so its last pass had nothing to do.
+      const lastPass = all > 0 ? (arrival.liveSeconds * (await sizesIn(source)).busy) / all : 0;
+      return {
+        pauseSeconds: Math.round(arrival.pauseSeconds + lastPass),
+        description: { ...arrival.description, setting },
+        notes: [...arrival.notes, ...notes],
+      };
     },
   };
 }
