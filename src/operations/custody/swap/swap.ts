@@ -149,7 +149,9 @@ export async function swapVolumes(
   const { step, outgoing } = await runSwap(context, swap, workloadScope(context, swap, stop));
   if (step !== 'rebind') throw new OperationError(`a volume of ${setName(incoming)} was deleted during the swap`);
   if (incoming.migration !== undefined) {
-    if (!(await holdFormerNames(context, outgoing))) {
+    // A former workload that was recreated meanwhile may share its claim's name with the incoming one.
+    const hasRival = !stop.isWanted && (await liveRivals(context, incoming)).length > 0;
+    if (!(await holdFormerNames(context, outgoing)) || hasRival) {
       if (retries === 0) throw contested(incoming);
       return swapVolumes(context, { incoming, outgoing }, { ...stop, isWanted: false }, retries - 1);
     }
