@@ -1,7 +1,8 @@
 // Records a workload's BackupSchedules in its backup. They are not saved as objects, so no restore creates one unasked.
+
 import type { KubeObject } from '../../schema/object.ts';
-import { type BackupSchedule, covers, type ScheduleSpec, subjectOf } from '../base/backup-schedule.ts';
-import { isDeployment } from '../workload/workload.ts';
+import type { BackupSchedule, ScheduleSpec } from '../base/backup-schedule.ts';
+import { backsUp, isOfWorkload } from '../workload/schedules.ts';
 
 /** Holds `SavedSchedule[]` as JSON. It is set on the workload's manifest in a backup, never on a live object. */
 const ANNOTATION = 'perdure.dev/backup-schedules';
@@ -10,18 +11,6 @@ const ANNOTATION = 'perdure.dev/backup-schedules';
 export interface SavedSchedule {
   readonly name: string;
   readonly spec: ScheduleSpec;
-}
-
-export const isOfWorkload = (schedule: BackupSchedule): boolean => ['sts', 'deploy'].includes(subjectOf(schedule).kind);
-
-/** Whether a schedule backs up this StatefulSet or Deployment, by itself or as part of an application. */
-export function backsUp(
-  schedule: BackupSchedule,
-  workload: Pick<KubeObject, 'metadata'> & { readonly kind?: string | undefined },
-): boolean {
-  if (!isOfWorkload(schedule)) return covers(schedule, workload);
-  const { kind, name } = subjectOf(schedule);
-  return name === workload.metadata.name && isDeployment(workload) === (kind === 'deploy');
 }
 
 export function withSchedules(workload: KubeObject, schedules: readonly BackupSchedule[]): KubeObject {

@@ -1,7 +1,6 @@
 // Finds the profile and the login of a workload, where its image and its container do not give them.
 
 import { controllerOf } from '../../client/meta.ts';
-import { backsUp } from '../backup/saved-schedules.ts';
 import type { Context } from '../base/context.ts';
 import type { StatefulSet } from '../base/observed.ts';
 import { type DataProfile, PROFILE_ANNOTATION } from '../databases/profile.ts';
@@ -9,6 +8,7 @@ import { findInitLogin, hasAnswer, type LoginSecret } from '../members/init-logi
 import { withProfile } from '../members/recognize.ts';
 import { recognizeWorkload } from '../workload/advice.ts';
 import { workloadOf } from '../workload/database.ts';
+import { backsUp } from '../workload/schedules.ts';
 import { isDeployment, resourceOf } from '../workload/workload.ts';
 import type { Order, ProtectOptions } from './options.ts';
 import type { ProtectFacts } from './plan.ts';

@@ -1,6 +1,5 @@
 import { controllerOf } from '../../client/meta.ts';
 import type { KubeObject } from '../../schema/object.ts';
-import { backsUp } from '../backup/saved-schedules.ts';
 import type { BackupSchedule } from '../base/backup-schedule.ts';
 import { OperationError } from '../base/context.ts';
 import { policyFor, setsOf } from '../base/data-policy.ts';
@@ -16,6 +15,7 @@ import type { DataProfile } from '../databases/profile.ts';
 import { NO_SHELL } from '../databases/shell/script.ts';
 import { type LoginSecret, loginAdvice } from '../members/init-login.ts';
 import { annotationAdvice, failoverManagerOf } from '../members/recognize.ts';
+import { backsUp } from '../workload/schedules.ts';
 import { isDeployment, referenceTo } from '../workload/workload.ts';
 import { withoutShellAdvice } from './backup-method.ts';
 import { addressOf, backupObjects, jobStoreOf, objectsAround } from './backup-objects.ts';

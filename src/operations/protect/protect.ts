@@ -1,6 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { KubeObject } from '../../schema/object.ts';
-import { backsUp } from '../backup/saved-schedules.ts';
 import { BACKUP_SCHEDULES, type BackupSchedule } from '../base/backup-schedule.ts';
 import {
   type Context,
@@ -14,6 +13,7 @@ import {
 import type { Reason } from '../base/reason.ts';
 import { check } from '../check/check.ts';
 import { describeObject } from '../operator/install/owned.ts';
+import { backsUp } from '../workload/schedules.ts';
 import { whyBackupsFail } from './backup-method.ts';
 import { TEST_LABEL } from './backup-objects.ts';
 import { BLOCKING_BUDGET_CAUSES } from './drains.ts';

@@ -2,8 +2,8 @@ import { rfc3339Micro } from '../../../base/time.ts';
 import { BACKUP_SCHEDULES, type BackupSchedule, RUN_NOW_ANNOTATION } from '../../base/backup-schedule.ts';
 import type { Context } from '../../base/context.ts';
 import { nullIfMissing } from '../../base/reads.ts';
+import { backsUp } from '../../workload/schedules.ts';
 import { referenceTo } from '../../workload/workload.ts';
-import { backsUp } from '../saved-schedules.ts';
 import type { Target } from './target.ts';
 
 type Restored = Pick<Target, 'namespace' | 'set'>;

@@ -45,7 +45,7 @@ import type { Arrival, MigrationRun } from './options.ts';
 import { anyLogin, type Source } from './source.ts';
 import { secondsSince, stopSource } from './stop.ts';
 
-export interface FileMove {
+interface FileMove {
   readonly source: Source;
   readonly destination: Destination;
   readonly route: Route;

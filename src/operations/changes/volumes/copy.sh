@@ -73,7 +73,7 @@ unpack() {
 # Updates files in place where possible, and removes those files from tar's list.
 patch_files() {
   has_perl || return 0
-  perl -e "$patch_pl" "$1" <"$work.send" >"$work.rest" && mv "$work.rest" "$work.send"
+  perl -e "$patch_pl" -- "$1" <"$work.send" >"$work.rest" && mv "$work.rest" "$work.send"
 }
 
 remove() {
@@ -122,6 +122,10 @@ case $1 in
     strictly "$3" patch_files "$4"
     { strictly "$3" pack && touch "$work.sent"; } | (cd "$4" && strictly exact unpack)
     [ -e "$work.sent" ] ;;
+  # These are for containers of one pod that run as different users. They share $TMPDIR, and so a named pipe.
+  make-pipe) [ -p "$TMPDIR/archive" ] || mkfifo -m 644 "$TMPDIR/archive" ;;
+  pipe-out) { strictly "$3" patch_files --send 3>&1; strictly "$3" pack; } >"$TMPDIR/archive" ;;
+  pipe-in) { ! has_perl || perl -e "$patch_pl" -- --receive; strictly exact unpack; } <"$TMPDIR/archive" ;;
   digest) digest "$3" ;;
   properties) properties ;;
 esac

@@ -1,4 +1,5 @@
 import { execFileSync, spawn } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { closeSync, fstatSync, mkdtempSync, openSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -18,7 +19,7 @@ const sh = (script: string) => execFileSync('sh', ['-ec', script], { cwd: home, 
 /** Runs a mover's commands on this host. `beforeSend` runs between the scan and the read. */
 function mover(beforeSend = () => {}, user = {}) {
   async function run([program, ...args], _, { input = [], output } = {}) {
-    if (['copy', 'send'].includes(args[3])) beforeSend();
+    if (['copy', 'send', 'pipe-out'].includes(args[3])) beforeSend();
     const child = spawn(program, args, { ...user, cwd: home, env: { ...process.env, TMPDIR: join(home, 'work') } });
     exits.push(once(child, 'close'));
     Readable.from(input)
@@ -33,7 +34,7 @@ function mover(beforeSend = () => {}, user = {}) {
     if (status !== 0) throw new Error(errors);
     return printed;
   }
-  return { run, text: run };
+  return { name: randomUUID(), run, text: run };
 }
 
 beforeEach(() => {
@@ -62,11 +63,14 @@ describe.runIf(process.getuid?.() === 0)('a copy by another user than root', () 
     expect(await copyBeside(700)).toEqual(['one\n', false]));
 });
 
-describe.each(['one pod', 'two pods'])('a copy in %s', (layout) => {
+describe.each(['one pod', 'two containers', 'two pods'])('a copy in %s', (layout) => {
   const copyWith = (from = mover()) => ({
     claim: 'data',
     from: { mover: from, path: join(home, 'old') },
-    to: { mover: layout === 'one pod' ? from : mover(), path: join(home, 'new') },
+    to: {
+      mover: layout === 'one pod' ? from : { ...mover(), ...(layout === 'two containers' && { name: from.name }) },
+      path: join(home, 'new'),
+    },
   });
 
   it('follows every kind of change, and sends no file twice', async () => {
@@ -95,7 +99,7 @@ describe.each(['one pod', 'two pods'])('a copy in %s', (layout) => {
     expect(attributes('new')).toBe(attributes('old'));
     const isPatchedInPlace = fstatSync(opened).nlink === 1;
     closeSync(opened);
-    expect(isPatchedInPlace).toBe(layout === 'one pod');
+    expect(isPatchedInPlace).toBe(layout !== 'two pods');
   });
 
   it('drops an attribute that was removed from a directory', async () => {

@@ -8,7 +8,6 @@ import { flagFor } from '../../custody/risks.ts';
 import { assign, compact } from '../../databases/shell/script.ts';
 import { lostAndFound, unreadableText } from '../../movers/lost-and-found.ts';
 import type { Mover } from '../../movers/mover.ts';
-import { SCRATCH } from '../../movers/mover-pod.ts';
 import { bytesText } from '../../why/messages.ts';
 import { withProgress } from '../../workload/transfer/progress.ts';
 import CLEAR_XATTRS from './clear-xattrs.pl?raw' with { type: 'text' };
@@ -88,12 +87,8 @@ const connects = new WeakMap<Copy, boolean>();
 
 /** Connects two containers of one pod through a named pipe. The comparison at the end checks what has arrived. */
 async function sendWithinPod({ from, to }: Copy, mode: Mode): Promise<void> {
-  const pipe = `${SCRATCH}/archive`;
-  await from.mover.run(['sh', '-c', '[ -p "$1" ] || mkfifo -m 644 "$1"', 'sh', pipe]);
-  await Promise.all([
-    from.mover.run(['sh', '-c', `exec "$@" >${pipe}`, 'sh', ...command(from, 'send', mode)]),
-    to.mover.run(['sh', '-c', `exec "$@" <${pipe}`, 'sh', ...command(to, 'receive')]),
-  ]);
+  await from.mover.run(command(from, 'make-pipe'));
+  await Promise.all([from.mover.run(command(from, 'pipe-out', mode)), to.mover.run(command(to, 'pipe-in'))]);
 }
 
 async function send(context: Context, copy: Copy, mode: Mode, bytes: number): Promise<void> {

@@ -1,8 +1,10 @@
 # Updates large files of a copy in place, and writes only the blocks that differ. It runs in the source volume.
 # Argument: the copy's directory. It reads paths, each ending in NUL, and prints those that it leaves to tar.
+# If another user owns the copy, the argument is --send, and the files go to descriptor 3. That user runs --receive in the
+# copy, which reads them from standard input and leaves the rest of it unread.
 use strict;
 use Config;
-use Fcntl qw(O_RDONLY O_RDWR O_NOFOLLOW O_NONBLOCK S_ISREG);
+use Fcntl qw(O_RDONLY O_RDWR O_CREAT O_EXCL O_NOFOLLOW O_NONBLOCK S_ISREG);
 my ($SMALLEST, $BLOCK) = (4 << 20, 64 << 10);
 my $FLISTXATTR = { x86_64 => 196, aarch64 => 13 }->{ $Config{archname} =~ s/-.*//r };
 my $copy = shift;
@@ -41,9 +43,56 @@ sub patch {
   return system('touch', '-r', $path, "$copy/$path") == 0;
 }
 
+# The stream is a series of frames, each with its length first. An empty one ends a file, and then the stream.
+my $stream;
+sub put { local $\; print $stream pack('N', length $_[0]), $_[0] or die "$!\n" }
+sub take {
+  my ($length, $bytes) = (shift, '');
+  sysread(STDIN, $bytes, $length - length $bytes, length $bytes) or die "the stream has ended early\n" while length $bytes < $length;
+  return $bytes;
+}
+sub frame { take(unpack 'N', take(4)) }
+
+sub send_file {
+  my ($path) = @_;
+  my ($from) = open_plain($path, O_RDONLY) or return;
+  open my $stat, '-|', qw(stat --printf %.9Y), $path or return;
+  my $time = <$stat> // return;
+  put(join ' ', (stat $from)[2], $time, $path);
+  my $block;
+  put($block) while sysread($from, $block, $BLOCK) // die "$path: $!\n";
+  put('');
+  return 1;
+}
+
+sub receive_file {
+  my ($mode, $time, $path) = split / /, shift, 3;
+  my ($to) = open_plain($path, O_RDWR);
+  if (!$to) {
+    # tar comes afterwards, and gives the directories their modes.
+    mkdir substr($path, 0, pos $path) while $path =~ m{/}g;
+    unlink $path;
+    sysopen($to, $path, O_RDWR | O_CREAT | O_EXCL, 0600) or die "$path: $!\n";
+  }
+  my ($offset, $new, $old) = 0;
+  for (; length($new = frame()); $offset += length $new) {
+    sysread($to, $old, length $new) // die "$path: $!\n";
+    next if $new eq $old;
+    sysseek($to, $offset, 0) && syswrite($to, $new) == length $new or die "cannot write the copy of $path: $!\n";
+  }
+  truncate($to, $offset) && close($to) && chmod($mode & 0777, $path) && system('touch', '-d', "\@$time", $path) == 0 or die "$path: $!\n";
+}
+
+if ($copy eq '--receive') {
+  while (length(my $header = frame())) { receive_file($header) }
+  exit;
+}
+if ($copy eq '--send') { open $stream, '>&=:unix', 3 or die "$!\n" }
+
 local ($/, $\) = ("\0", "\0");
 while (my $path = <STDIN>) {
   chomp $path;
-  patch($path) or print $path;
+  ($stream ? send_file($path) : patch($path)) or print $path;
 }
+put('') if $stream;
 close STDOUT or die "$!\n";

@@ -25,6 +25,8 @@ export async function holdClaimNames(
   { namespace, id, bindings, migration }: VolumeSet,
 ): Promise<void> {
   for (const { claim } of bindings.filter((each) => !isClaimOfAny(migration?.replaces ?? [], nameOf(each.claim)))) {
+    // A full quota would reject the request before the name is found to be taken.
+    if ((await claimIn(context, namespace, nameOf(claim))) !== null) continue;
     const metadata = { name: nameOf(claim), labels: { [VOLUME_SET_LABEL]: id }, annotations: KEPT };
     const create = (storage: string): Promise<unknown> =>
       context.client.create(

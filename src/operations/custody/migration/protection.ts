@@ -1,7 +1,6 @@
 // Moves a DataPolicy and BackupSchedules to the workloads that a database has been migrated to.
 
 import { deepEqual } from '../../../base/json.ts';
-import { backsUp, isOfWorkload } from '../../backup/saved-schedules.ts';
 import { BACKUP_SCHEDULES, type BackupSchedule } from '../../base/backup-schedule.ts';
 import type { Context } from '../../base/context.ts';
 import { DATA_POLICIES, setsOf } from '../../base/data-policy.ts';
@@ -9,6 +8,7 @@ import { nullIfMissing } from '../../base/reads.ts';
 import { readPolicyOf } from '../../policy/reader.ts';
 import { nameOf } from '../../workload/objects.ts';
 import { isRejection } from '../../workload/pods/admit.ts';
+import { backsUp, isOfWorkload } from '../../workload/schedules.ts';
 import { isDeployment } from '../../workload/workload.ts';
 import type { Migration, Part } from '../swap/volume-set.ts';
 
