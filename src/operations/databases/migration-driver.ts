@@ -15,7 +15,7 @@ export interface Description {
   readonly items: number;
   /** Its databases, accounts and the like, which the new server must have with the same values. */
   readonly holds: Facts;
-  /** Like `holds`, for what a load computes anew. */
+  /** Like `holds`, for what a load recomputes. */
   readonly derived: Facts;
   /** The settings whose changes the user is told about. */
   readonly setting: Facts;

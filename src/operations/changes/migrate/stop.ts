@@ -13,6 +13,7 @@ import { referenceTo } from '../../workload/workload.ts';
 import type { Run } from '../change.ts';
 import { startedAgain } from '../settle-cut-over.ts';
 import type { MigrationRun } from './options.ts';
+import { protectOtherData } from './replicas.ts';
 import type { Source } from './source.ts';
 
 export interface Stopped {
@@ -45,6 +46,7 @@ export async function stopSource(run: MigrationRun, source: Source, given: Incom
   await createSet(context, incoming);
   const details = { id: newSetId(context, 'old'), reason: `before its migration to ${to}`, objects: incoming.objects };
   const outgoing = await recordOutgoing(context, incoming, details, (pod) => isMarked(pod, journal.state.token));
+  await protectOtherData(run, source, outgoing);
   await retain(context, outgoing.bindings);
   await holdClaimNames(context, incoming);
   context.report({ kind: 'waiting', reason: 'stopping all members' });

@@ -27,12 +27,13 @@ import { type Run, refuse } from '../change.ts';
 import { overrule } from '../upgrade/prerequisites.ts';
 import { untilAnswering } from './arrival.ts';
 import { moveFiles } from './by-files.ts';
+import { checkSource } from './check-source.ts';
 import { checkReachable, planServices } from './clients.ts';
 import { ask, checkEqual, checkNeeds, expectedSettings } from './compare.ts';
 import { planRoute, sizesIn } from './copy.ts';
 import { type Destination, planDestination, primaryOf } from './destination.ts';
 import type { Method, MigrationRun } from './options.ts';
-import { anyLogin, checkSource, type Source } from './source.ts';
+import { anyLogin, type Source } from './source.ts';
 
 const KINDS_OF_COPY = ['ConfigMap', 'Secret', 'ServiceAccount', 'Service'];
 

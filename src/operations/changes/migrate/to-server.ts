@@ -20,12 +20,13 @@ import { settleCutOver } from '../settle-cut-over.ts';
 import { overrule } from '../upgrade/prerequisites.ts';
 import { IDLE } from '../upgrade/sort-order.ts';
 import { withStallLimit } from '../wait.ts';
+import { checkSource } from './check-source.ts';
 import { checkReachable, planServices } from './clients.ts';
 import { startClosedServer, TOOLS, withDefaultLimits } from './closed-server.ts';
 import { ask, checkEqual, checkNeeds } from './compare.ts';
 import { checkLogins, defaultUserOf, type Reachable, rejectedBy } from './logins.ts';
 import type { Method, MigrationRun } from './options.ts';
-import { anyLogin, checkSource, type Source } from './source.ts';
+import { anyLogin, type Source } from './source.ts';
 import { secondsSince, stopSource } from './stop.ts';
 
 const DUMP = `/${TOOLS}`;
@@ -70,7 +71,7 @@ async function load(
   checkEqual(dumped.holds, loaded.holds);
   await server.stop();
   const changed = [...dumped.derived].flatMap(([name, value]) => (loaded.derived.get(name) === value ? [] : name));
-  const notes = changed.map((name) => `${name} changes, because a load builds it anew. Save what you need of it`);
+  const notes = changed.map((name) => `${name} changes, because a load recreates it. Save what you need of it`);
   return { identity: loaded.detail.get('identity') ?? '', notes };
 }
 

@@ -1,4 +1,4 @@
-# shellcheck shell=sh disable=SC2154,SC2086
+# shellcheck shell=sh disable=SC2153,SC2154,SC2086
 # Puts the files in $copy in the place of the empty database in $target. The chart's configuration files stay, and get the
 # source's settings and rules. `convert` upgrades the copy, if the major version changes.
 as_owner "$target"

@@ -3,7 +3,7 @@
 set timezone = 'UTC'; set datestyle = 'ISO'; set intervalstyle = 'postgres'; set extra_float_digits = 3; set bytea_output = 'hex'; set lc_monetary = 'C';
 set client_encoding = 'UTF8';
 -- The columns are sorted, because a dump may reorder inherited ones. If an extension's table has a filter for dumps, the
--- extension creates the other rows anew.
+-- extension recreates the other rows.
 select format('set local search_path = pg_catalog, %s; select %L, %L, pg_catalog.count(*),
     pg_catalog.sum(pg_catalog.hashtextextended(row(%s)::text collate "C", 0::bigint)) from only %s %s',
   case when exists (select from pg_index where indrelid = c.oid and (indexprs is not null or indpred is not null)) then :'schemas' else 'pg_temp' end,

@@ -39,7 +39,7 @@ inspect_source() {
   found=$(objects_in "$(ask "select oid from pg_database where datname = 'template1'")")
   [ "$found" = 0 ] || row objection 'template1 has objects of its own, which would not be loaded'
   found=$(objects_in "$(ask "select oid from pg_database where datname = 'postgres'")")
-  [ "$found" != 0 ] || ask "select 'note', 'the rights and settings of the empty database postgres are not carried over' from pg_database
+  [ "$found" != 0 ] || ask "select 'note', 'the privileges and settings of the empty database postgres are not carried over' from pg_database
     where datname = 'postgres' and (datacl is not null or oid in (select setdatabase from pg_db_role_setting))"
   ask "select 'objection', 'a dump has no prepared transactions. Commit or roll back ' || gid from pg_prepared_xacts
     union all select 'progress', 'replication slot ' || slot_name from pg_replication_slots where slot_type = 'logical' and not temporary
@@ -96,7 +96,7 @@ discard() {
 }
 
 load() {
-  discard </dev/null
+  discard '' </dev/null
   mkdir -m 700 "$work"
   cd "$work" || exit 1
   tar -xf -

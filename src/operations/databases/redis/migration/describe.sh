@@ -19,5 +19,5 @@ row needs TLS "${tls:-false}"
 # Versions differ in which defaults they print.
 cli ACL LIST 2>/dev/null | sed -nE "s/ (sanitize-payload|alldbs|resetchannels|&\\*)//g; s/^user ([^ ]+) /holds${tab}account \\1$tab/p"
 lasting=$(cli INFO keyspace | sed -n 's/^db[0-9]*:keys=\([0-9]*\),expires=\([0-9]*\).*/+ \1 - \2/p' | tr '\n' ' ')
-# shellcheck disable=SC2004,SC1102
-row items $((0 $lasting))
+# shellcheck disable=SC2004
+row items $(($lasting + 0))
