@@ -206,9 +206,10 @@ describe.skipIf(!CHARTS || !IMAGES)('migrate', { concurrent: true }, () => {
         'psql -Xq -o /dev/null -v ON_ERROR_STOP=1',
         readFileSync(REGRESSION, 'utf8'),
       );
-      // A load may store the rows of a table in another order.
+      // A load may store the rows of a table in another order. 17.12 prints AS before the alias of a rule's target, and 17.6 does not.
       const dumpOf = async (pod: string) =>
         (await asAdmin(old, pod, 'PGTZ=UTC pg_dump -C regression'))
+          .replaceAll(' AS trgt', ' trgt')
           .split('\n')
           .filter((line) => !/^(-- Dumped|\\(un)?restrict)/.test(line))
           .sort();

@@ -216,6 +216,8 @@ async function carryOut(run: MigrationRun, source: Source, method: Method): Prom
       }),
     };
     if (options.rehearseOnly) return rest;
+    // A Job shows no second plan.
+    if (context.job && rehearsal) for (const finding of findingsOf(rehearsal)) context.warn(finding);
     await confirm(options, rest);
     announce(run, cutOver);
     const { pauseSeconds, description, notes } = await method
@@ -223,9 +225,8 @@ async function carryOut(run: MigrationRun, source: Source, method: Method): Prom
       .catch((error: unknown) => afterFailure(run, error));
     const { keptVolumes } = await conclude(run, (await keptBy(run))!);
     const differences = differencesOf(source.description.setting, description.setting);
-    // The terminal of a Job has seen no findings.
     for (const note of [...notes, ...differences.map(differenceText)])
-      if (context.job || !rest.risks.includes(note)) context.warn(note);
+      if (!rest.risks.includes(note)) context.warn(note);
     return { ...rest, ...transfersOf(context), steps: plan.steps, done: true, keptVolumes, pauseSeconds, differences };
   });
 }

@@ -31,6 +31,9 @@ import type { RestoreState } from './state.ts';
 import { loadingSteps, type Step, startingSteps } from './steps.ts';
 import { checkSetAside, type Target, type TargetOptions, targetOf } from './target.ts';
 
+export const LOG_NOT_REPLAYED =
+  'the archived log is not replayed when a specific backup is named. For the later writes, add --at with a time that "backup list" shows as recoverable';
+
 export interface RestoreOptions extends BackupChoice, TargetOptions, MoverOptions, Acceptance {
   /** Restores one member into a temporary namespace, checks it, and deletes it. */
   readonly test?: boolean | undefined;
@@ -215,9 +218,7 @@ export async function planOf(context: Context, request: Request): Promise<Plan> 
   for (const piece of pieces.filter((each) => each.isEdited))
     context.warn(`${piece.address}/manifests.yaml was edited or damaged, and is ignored`);
   if (isAlone && part === undefined && (await piecesOfLog(stored.store, backup)).length > 0)
-    context.warn(
-      'the archived log is not replayed when a specific backup is named. For the later writes, add --at with a time that "backup list" shows as recoverable',
-    );
+    context.warn(LOG_NOT_REPLAYED);
   const {
     queries = [],
     verify = true,

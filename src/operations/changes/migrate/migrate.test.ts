@@ -5,6 +5,7 @@ import { PROFILES } from '../../databases/index.ts';
 import { descriptionIn, differencesOf, expectedSettings, fingerprintOf, matches, whyUnequal } from './compare.ts';
 import { withPasswords } from './logins.ts';
 import { normalized, pairedParts } from './pair.ts';
+import { follows } from './replicas.ts';
 
 const profileOf = (name) => PROFILES.find((each) => each.name === name);
 const object = (kind, name, rest = {}) => ({ kind, metadata: { name }, ...rest });
@@ -54,6 +55,7 @@ describe('pairing', () => {
 
   it.each([
     [[audit, db], {}, /Choose one with --to/],
+    [[workload('db', 'postgres', { replicas: 2 })], {}, /also reach empty servers/],
     [[db], { others: ['sts/db'] }, /already exists/],
     [[workload('db', 'postgres', { volumeClaimTemplates: [] })], {}, /on no claim/],
     [[workload('db', 'mysql')], { profile: profileOf('mariadb') }, /no StatefulSet or Deployment that runs MariaDB/],
@@ -138,4 +140,21 @@ describe('the comparison', () => {
       [true, false, false],
     );
   });
+});
+
+describe("a replica's volume is superseded", () => {
+  const link = (more = {}) => ({ known: true, value: { receiving: true, applying: true, ...more } });
+  const isSuperseded = (more) => {
+    const replica = { name: 'read-0', role: 'follower', link: link(), ...more };
+    return follows(replica, { members: [{ name: 'db-0', role: 'leader' }, replica] }, 'db-0');
+  };
+  it('if it follows the primary', () => expect(isSuperseded({})).toBe(true));
+  it.each([
+    ['was promoted', { role: 'leader' }],
+    ['does not answer', { role: null }],
+    ['is disconnected', { link: link({ receiving: false }) }],
+    ['is delayed', { link: link({ delayed: true }) }],
+    ['has its own writes', { soleCopies: { known: true, value: { count: 1, examples: [] } } }],
+    ['may have its own writes', { soleCopies: { known: false } }],
+  ])('unless it %s', (_, more) => expect(isSuperseded(more)).toBe(false));
 });

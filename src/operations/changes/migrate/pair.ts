@@ -2,6 +2,7 @@
 
 import type { KubeObject } from '../../../schema/object.ts';
 import { listed } from '../../base/text.ts';
+import { belongingsAmong } from '../../custody/migration/belongings.ts';
 import type { Part } from '../../custody/swap/volume-set.ts';
 import { managedBy, migrationOf } from '../../databases/day-two.ts';
 import { PROFILES } from '../../databases/index.ts';
@@ -14,6 +15,8 @@ import { templateNames } from '../../workload/volumes.ts';
 import { isWorkload, referenceTo } from '../../workload/workload.ts';
 import { refuse } from '../change.ts';
 import { dataVolumeOf, isReplicaSet } from './source.ts';
+
+const SETS_UP_REPLICA = /replicaof|slaveof|pg_basebackup|primary_conninfo|replication_mode|(master|primary)_host/i;
 
 const isHook = ({ metadata }: KubeObject): boolean => metadata.annotations?.['helm.sh/hook'] !== undefined;
 
@@ -82,6 +85,10 @@ export function pairedParts(manifests: readonly KubeObject[], { profile, to, oth
   if (whyNoReplicas !== undefined && replicas + all.length > 2)
     refuse(
       `the new manifests have replicas, but ${whyNoReplicas}. Migrate to one server, and seed its replicas afterwards`,
+    );
+  if (replicas > 1 && !SETS_UP_REPLICA.test(JSON.stringify([primary.spec.template, belongingsAmong(manifests, parts)])))
+    refuse(
+      `nothing in the manifests makes the ${replicas} pods of the new ${name} replicate, so clients would also reach empty servers. Migrate to one pod, and add replicas afterwards`,
     );
   return parts;
 }

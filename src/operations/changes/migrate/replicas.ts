@@ -10,6 +10,7 @@ import { updateLedger } from '../../custody/ledger.ts';
 import { flagFor } from '../../custody/risks.ts';
 import { whyRestartLoses } from '../../custody/swap/replica-data.ts';
 import { type VolumeSet, volumeNames } from '../../custody/swap/volume-set.ts';
+import { whyUnique } from '../../members/health.ts';
 import { whyDiverged } from '../../members/lineage.ts';
 import { isOtherComponent } from '../../members/partners.ts';
 import { clusterAccess } from '../../workload/cluster-access.ts';
@@ -32,11 +33,16 @@ export async function queryAll({ context, options }: Run, { set, profile, parts 
 export function whyOwnData(member: MemberFacts, data: SetDataFacts, primary: string): string | undefined {
   if (member.name === primary) return undefined;
   if (member.role === 'leader') return `${member.name} is a primary too, and may have writes that ${primary} lacks`;
-  return whyDiverged(member, data)?.message ?? whyRestartLoses(member);
+  return (
+    whyDiverged(member, data)?.message ??
+    whyRestartLoses(member) ??
+    (member.soleCopies?.known ? whyUnique(member)?.message : undefined)
+  );
 }
 
-function follows(member: MemberFacts, data: SetDataFacts, primary: string): boolean {
-  const { role, link } = member;
+export function follows(member: MemberFacts, data: SetDataFacts, primary: string): boolean {
+  const { role, link, soleCopies } = member;
+  if (soleCopies?.known === false) return false;
   const isLinked = link?.known === true && link.value.receiving && link.value.applying && !link.value.delayed;
   return role === 'follower' && isLinked && whyOwnData(member, data, primary) === undefined;
 }

@@ -6,7 +6,7 @@ import type { KubeObject } from '../../../schema/object.ts';
 import { backup } from '../../backup/backup.ts';
 import { manifestsFor } from '../../backup/manifests.ts';
 import { Execution } from '../../backup/restore/execution.ts';
-import { type Plan, planOf, requestOf } from '../../backup/restore/plan.ts';
+import { LOG_NOT_REPLAYED, type Plan, planOf, requestOf } from '../../backup/restore/plan.ts';
 import type { RestoreResult } from '../../backup/restore/result.ts';
 import type { DatabaseRun, Run as Restore } from '../../backup/restore/run.ts';
 import { restoredMember } from '../../backup/restore/start.ts';
@@ -69,7 +69,10 @@ async function secretsOf(
 
 /** Plans a restore test of the backup that this change has taken. */
 export async function planTest(run: Run, options: Safeguards): Promise<Plan> {
-  const context = { ...run.context, report: asDetail(run.context) };
+  const warn = (text: string): void => {
+    if (text !== LOG_NOT_REPLAYED) run.context.warn(text);
+  };
+  const context = { ...run.context, report: asDetail(run.context), warn };
   const { store, keyFile, moverImage, pendingTimeoutMs } = options;
   const address = run.journal.state.backup!;
   const saved = typeof store === 'object' ? { store, name: address.replace(/.*[/:\\]/, '') } : address;
