@@ -251,6 +251,11 @@ export const PLANTED = {
     'await closeExternal(context, outgoing);',
     '',
   ]),
+  'promoted-replica': bug(
+    'a release deletes the writes of a replica that was promoted before the migration',
+    after('migrates', 'promote-replica', '"release"'),
+    ['changes/migrate/stop.ts', 'await protectOtherData(run, source, outgoing);', ''],
+  ),
   'restored-twin': bug(
     'a restore starts the former workload beside the new one',
     after('migrates', '"release"', '"restore"'),

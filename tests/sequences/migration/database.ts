@@ -1,5 +1,6 @@
 // Servers under any name. A volume has directories, and a server that does not find its chart's directory starts empty.
 // Clients write through every Service. A read replica mirrors its primary, and never counts as a copy.
+// One that the user has promoted stays a primary, and its volume has a write of its own.
 import { copyOf, Database, versionOf } from '../database.ts';
 import { EXTERNAL, settingOf } from './charts.ts';
 
@@ -126,9 +127,20 @@ export class MigratingDatabase extends Database {
     return this.writable.find(({ data }) => !data.stray);
   }
 
+  promoteReplica() {
+    this.sync();
+    const replica = [...this.servers.values()].find(({ isLinked }) => isLinked);
+    if (replica === undefined) return;
+    const { data, volume } = replica;
+    volume.promoted = { ...data, rows: [++this.#lastWrite], offset: data.offset + 1 };
+    this.oracle.acknowledged(this.#lastWrite, { isStray: true });
+  }
+
   sync() {
     for (const server of this.servers.values()) {
-      if (!server.primary) continue;
+      const { promoted } = server.volume;
+      if (promoted) Object.assign(server, { role: 'leader', data: promoted, isLinked: false, upstream: undefined });
+      if (!server.primary || promoted) continue;
       const [leader] = this.behind(this.object('core/services', server.primary));
       Object.assign(server, { isLinked: leader !== undefined, upstream: leader?.name });
       if (leader) server.data = { ...leader.data };
@@ -147,6 +159,7 @@ export class MigratingDatabase extends Database {
   }
 
   *copies() {
+    for (const { promoted, isDoomed } of this.volumes.values()) if (promoted && !isDoomed) yield promoted.rows;
     for (const { directories, isDoomed, isUnverified } of this.volumes.values())
       if (!isDoomed && !isUnverified) for (const { rows } of Object.values(directories)) yield rows;
     for (const { data, volume, primary } of this.servers.values()) if (!primary && !volume.isDoomed) yield data.rows;

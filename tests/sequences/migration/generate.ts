@@ -80,6 +80,8 @@ export function generateMigration(seed) {
     if (random.chance(0.4)) steps.push(random.chance(0.5) ? { action: 'apply-new' } : drawAction(random));
     steps.push(drawCommand(random, among(random, { use: 5, release: 2, migrate: 2, restore: 1, move: 0.7 })));
   }
+  if (setup.engine === 'postgresql' && setup.hasReaders && random.chance(0.4))
+    steps.splice(0, 1, { action: 'promote-replica' }, { ...steps[0], insists: random.chance(0.8) });
   return { seed, setup, steps };
 }
 

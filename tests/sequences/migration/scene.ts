@@ -109,7 +109,8 @@ export class MigrationScene extends Scene {
     if (dead !== undefined) return `Service ${dead} leads nowhere`;
     if (isExcused(`${name}-read`)) return null;
     database.sync();
-    return hasReaders && !database.servers.get(`${name}-read-0`)?.isLinked ? 'the read replica is missing' : null;
+    const replica = database.servers.get(`${name}-read-0`);
+    return hasReaders && !replica?.isLinked && !replica?.volume.promoted ? 'the read replica is missing' : null;
   }
 
   /** Once a command has stopped a workload, it must have made its volume outlive the claim. */
@@ -198,9 +199,10 @@ export class MigrationScene extends Scene {
           fieldManager: 'helm',
         }),
       );
-    if (!/^(apply|scale|start|add)-/.test(action)) return super.act(step);
+    if (!/^(apply|scale|start|add|promote)-/.test(action)) return super.act(step);
     this.trace?.(action);
     if (action.startsWith('apply-')) return this.#applyChart(this.route[action === 'apply-new' ? 'to' : 'from']);
+    if (action === 'promote-replica') return this.database.promoteReplica();
     if (action === 'add-policy') {
       const { name, kind } = this.names(this.home ?? this.route.from);
       return this.controller || kind === 'Deployment' || name === EXTERNAL ? undefined : this.addPolicy(name);
