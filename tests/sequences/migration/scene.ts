@@ -118,14 +118,17 @@ export class MigrationScene extends Scene {
     const chart = live.metadata.labels?.['helm.sh/chart'];
     if (chart === undefined) return;
     const { name, claim, hasOwnClaim } = this.names(chart);
+    const isReplica = live.metadata.name === `${name}-read`;
     const takesClaim =
       !hasOwnClaim &&
-      live.metadata.name === name &&
+      (live.metadata.name === name || isReplica) &&
       live.spec?.persistentVolumeClaimRetentionPolicy?.whenDeleted === 'Delete';
-    const volume = (takesClaim || live.kind === 'PersistentVolumeClaim') && this.database.volumeIn(claim);
+    const taken = isReplica ? claim.replace(/-0$/, '-read-0') : claim;
+    const volume = (takesClaim || live.kind === 'PersistentVolumeClaim') && this.database.volumeIn(taken);
+    const workload = isReplica ? live : this.workload(chart);
     const stored = this.database.all('core/persistentvolumes').find(({ metadata }) => metadata.name === volume?.key);
-    if (stored?.spec.persistentVolumeReclaimPolicy !== 'Delete' || this.workload(chart)?.spec.replicas === 0) return;
-    this.hasDeletedData ||= chart === this.home;
+    if (stored?.spec.persistentVolumeReclaimPolicy !== 'Delete' || workload?.spec.replicas === 0) return;
+    this.hasDeletedData ||= chart === this.home && !isReplica;
     volume.isDoomed = true;
     this.oracle.excuse({ isQuiet: true });
   }
