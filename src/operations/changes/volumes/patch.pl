@@ -58,7 +58,7 @@ sub send_file {
   my ($from) = open_plain($path, O_RDONLY) or return;
   open my $stat, '-|', qw(stat --printf %.9Y), $path or return;
   my $time = <$stat> // return;
-  put(join ' ', (stat $from)[2], $time, $path);
+  put(join ' ', (stat $from)[2, 4, 5], $time, $path);
   my $block;
   put($block) while sysread($from, $block, $BLOCK) // die "$path: $!\n";
   put('');
@@ -66,7 +66,7 @@ sub send_file {
 }
 
 sub receive_file {
-  my ($mode, $time, $path) = split / /, shift, 3;
+  my ($mode, $user, $group, $time, $path) = split / /, shift, 5;
   my ($to) = open_plain($path, O_RDWR);
   if (!$to) {
     # tar comes afterwards, and gives the directories their modes.
@@ -80,6 +80,7 @@ sub receive_file {
     next if $new eq $old;
     sysseek($to, $offset, 0) && syswrite($to, $new) == length $new or die "cannot write the copy of $path: $!\n";
   }
+  $> != 0 or chown $user, $group, $to or die "$path: $!\n";
   truncate($to, $offset) && close($to) && chmod($mode & 0777, $path) && system('touch', '-d', "\@$time", $path) == 0 or die "$path: $!\n";
 }
 

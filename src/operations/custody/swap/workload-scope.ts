@@ -23,8 +23,12 @@ const UNUSED_MS = 60_000;
 function untilUnused(context: Context, { outgoing, incoming }: Swap): Promise<void> {
   const bindings = [outgoing, incoming].flatMap((set) => [...set.bindings, ...parkedBindings(set)]);
   const names = bindings.map(({ claim }) => nameOf(claim));
+  // The mover that compares the old volumes may be stuck on a dead node. Their claims stay where they are.
+  const kept = parkedBindings(outgoing).map(({ claim }) => nameOf(claim));
+  const isInTheWay = (pod: Pod): boolean =>
+    pod.metadata.labels?.[MOVER_LABEL] === undefined || claimNames(pod).some((name) => !kept.includes(name));
   const areUnused = async (): Promise<boolean> => {
-    const holders = namesOf(holdersOf(names, await podsIn(context, incoming.namespace)));
+    const holders = namesOf(holdersOf(names, await podsIn(context, incoming.namespace)).filter(isInTheWay));
     if (holders.length > 0) throw new Error(`delete ${listed(holders)}`);
     return true;
   };
