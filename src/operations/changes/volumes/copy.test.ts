@@ -88,6 +88,7 @@ describe.each(['one pod', 'two containers', 'two pods'])('a copy in %s', (layout
   it('follows changes to large files', async () => {
     const copy = copyWith();
     sh('cd old; for name in 1 2 3 4 5 6; do head -c 4400001 /dev/urandom > large$name; done; ln large5 twin5');
+    if (process.getuid?.() === 0) sh('chown 1001:1002 old/large*');
     await copyLive(context, copy);
     const opened = openSync(join(home, 'new/large1'), 'r');
     sh(`cd old; edit() { echo edited | dd of=$1 bs=1 seek=$2 conv=notrunc status=none; }

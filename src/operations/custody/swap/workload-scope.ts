@@ -1,13 +1,15 @@
 // Stops a whole workload for a swap. The workload is deleted, so that it is recreated with a new UID. Archived logs are
 // keyed by that UID, so the new data never appends to the log of the previous data.
 
+import type { Pod } from '../../../api/generated/types/core.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import type { Context } from '../../base/context.ts';
+import { claimNames } from '../../base/facts/pod-facts.ts';
 import { listed, namesOf } from '../../base/text.ts';
 import { workloadOf } from '../../workload/database.ts';
 import { leaderRecords } from '../../workload/leader-records.ts';
 import { detached, liveVersionOf, nameOf, typed } from '../../workload/objects.ts';
-import { podsIn } from '../../workload/pods/claims.ts';
+import { MOVER_LABEL, podsIn } from '../../workload/pods/claims.ts';
 import { until } from '../../workload/pods/wait.ts';
 import { deleteObject } from '../effects.ts';
 import { keyOfObject } from '../migration/belongings.ts';
