@@ -9,7 +9,7 @@ import { isReady, isTerminating } from '../../base/facts/pod-facts.ts';
 import type { Pod, StatefulSet } from '../../base/observed.ts';
 import { claimsFor } from '../../workload/claims.ts';
 import { addressOf, liveVersionOf, nameOf, typed } from '../../workload/objects.ts';
-import { podsIn } from '../../workload/pods/claims.ts';
+import { MOVER_LABEL, podsIn } from '../../workload/pods/claims.ts';
 import { whyCannotStop } from '../../workload/pods/dead-nodes.ts';
 import { until } from '../../workload/pods/wait.ts';
 import { volumesOf } from '../../workload/volumes.ts';
@@ -88,6 +88,22 @@ async function dropKilled(context: Context, pods: readonly Pod[]): Promise<void>
       gracePeriodSeconds: 0,
     });
   }
+}
+
+function onlyReads({ spec: { volumes = [], containers } }: Pod): boolean {
+  const claimed = volumes.flatMap(({ name, persistentVolumeClaim }) => (persistentVolumeClaim ? name : []));
+  return containers.every(({ volumeMounts = [] }) =>
+    volumeMounts.every(({ name, readOnly }) => readOnly || !claimed.includes(name)),
+  );
+}
+
+/** Removes the read-only movers whose node is down. They would hold their claims for good, and can harm no data. */
+export async function dropLostReaders(context: Context, pods: readonly Pod[]): Promise<void> {
+  for (const pod of pods.filter((each) => each.metadata.labels?.[MOVER_LABEL] !== undefined && onlyReads(each)))
+    if ((await whyCannotStop(context, [pod])) !== undefined)
+      await deleteObject(context, { ...PODS, namespace: pod.metadata.namespace ?? '' }, pod, underLock(context), {
+        gracePeriodSeconds: 0,
+      });
 }
 
 /**

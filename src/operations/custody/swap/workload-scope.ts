@@ -1,15 +1,13 @@
 // Stops a whole workload for a swap. The workload is deleted, so that it is recreated with a new UID. Archived logs are
 // keyed by that UID, so the new data never appends to the log of the previous data.
 
-import type { Pod } from '../../../api/generated/types/core.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import type { Context } from '../../base/context.ts';
-import { claimNames } from '../../base/facts/pod-facts.ts';
 import { listed, namesOf } from '../../base/text.ts';
 import { workloadOf } from '../../workload/database.ts';
 import { leaderRecords } from '../../workload/leader-records.ts';
 import { detached, liveVersionOf, nameOf, typed } from '../../workload/objects.ts';
-import { MOVER_LABEL, podsIn } from '../../workload/pods/claims.ts';
+import { podsIn } from '../../workload/pods/claims.ts';
 import { until } from '../../workload/pods/wait.ts';
 import { deleteObject } from '../effects.ts';
 import { keyOfObject } from '../migration/belongings.ts';
@@ -17,7 +15,7 @@ import { underLock } from '../permits.ts';
 import { parkedBindings } from './bindings.ts';
 import { saveIfRecreated } from './recreated.ts';
 import type { Scope } from './run-swap.ts';
-import { deleteStopped, holdersOf, stopWorkload } from './stop.ts';
+import { deleteStopped, dropLostReaders, holdersOf, stopWorkload } from './stop.ts';
 import { type Swap, updateSet } from './volume-set.ts';
 
 const UNUSED_MS = 60_000;
@@ -25,13 +23,10 @@ const UNUSED_MS = 60_000;
 function untilUnused(context: Context, { outgoing, incoming }: Swap): Promise<void> {
   const bindings = [outgoing, incoming].flatMap((set) => [...set.bindings, ...parkedBindings(set)]);
   const names = bindings.map(({ claim }) => nameOf(claim));
-  // The mover that compares the old volumes may be stuck on a dead node. Their claims stay where they are.
-  const kept = parkedBindings(outgoing).map(({ claim }) => nameOf(claim));
-  const isInTheWay = (pod: Pod): boolean =>
-    pod.metadata.labels?.[MOVER_LABEL] === undefined || claimNames(pod).some((name) => !kept.includes(name));
   const areUnused = async (): Promise<boolean> => {
-    const holders = namesOf(holdersOf(names, await podsIn(context, incoming.namespace)).filter(isInTheWay));
-    if (holders.length > 0) throw new Error(`delete ${listed(holders)}`);
+    const holders = holdersOf(names, await podsIn(context, incoming.namespace));
+    await dropLostReaders(context, holders);
+    if (holders.length > 0) throw new Error(`delete ${listed(namesOf(holders))}`);
     return true;
   };
   return until(context, 'no pod uses the claims', areUnused, UNUSED_MS);
