@@ -78,7 +78,10 @@ class Migration extends Sequence {
     const { scene, database, oracle } = this;
     const { serving } = database;
     // As in the main search, a replica that does not serve yet may be left to itself, with a warning.
-    const down = scene.whyNotWhole((replica) => warnings.some((each) => each.includes(replica)));
+    const down = scene.whyNotWhole(
+      (replica) => warnings.some((each) => each.includes(replica)),
+      (server) => command === 'use' && scene.isUnrelated(server),
+    );
     oracle.succeeded(command, { cause: command, before: {}, after: { down } });
     if (goal && serving) oracle.arrived(command, goal, { chart: serving.chart, rows: serving.data.rows });
   }

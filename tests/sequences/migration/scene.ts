@@ -91,12 +91,22 @@ export class MigrationScene extends Scene {
     if (setup.hasPolicy) await this.act({ action: 'add-policy' });
   }
 
+  /** Whether the user has started this server empty, behind its own Services, from a chart that is in no record. */
+  isUnrelated(server) {
+    const { database } = this;
+    const parts = this.kept.flatMap((each) => [each, ...(each.migration?.replaces ?? [])]);
+    const charts = [database.serving.chart, ...parts.map(({ workload }) => chartOf(workload))];
+    const reaches = (chart) =>
+      database.behind(database.object('core/services', this.names(chart).service)).includes(server);
+    return Boolean(server.data.stray?.isUnguarded) && !charts.includes(server.chart) && !charts.some(reaches);
+  }
+
   /** Why clients do not reach the real database and only that, through each Service and with its read replica, or null. */
-  whyNotWhole(isExcused = () => false) {
+  whyNotWhole(isExcused = () => false, isIgnored = () => false) {
     const { database } = this;
     const { serving, writable } = database;
     if (serving === undefined || database.isStopping(serving)) return 'clients do not reach the database';
-    if (writable.length > 1) return 'clients reach two databases';
+    if (writable.filter((each) => !isIgnored(each)).length > 1) return 'clients reach two databases';
     const { name, service, hasReaders } = this.names(serving.chart);
     // The former Services must answer too, until the user releases volumes or applies a chart that points them elsewhere.
     const former =
