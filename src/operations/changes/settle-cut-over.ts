@@ -9,13 +9,12 @@ import { beforeCopying, converted, withStates } from '../custody/decide.ts';
 import { updateLedger } from '../custody/ledger.ts';
 import { externalServer } from '../custody/migration/external.ts';
 import { liveRivals } from '../custody/migration/sides.ts';
-import { startSide } from '../custody/migration/switch.ts';
 import { neverServed } from '../custody/permits.ts';
 import { type Remains, recover } from '../custody/recover.ts';
 import { accepts } from '../custody/risks.ts';
 import { exchangesOf } from '../custody/swap/bindings.ts';
 import { isCommitted, withoutLost } from '../custody/swap/run-swap.ts';
-import { isMeantFor, releaseSet, swapVolumes, undoSwap } from '../custody/swap/swap.ts';
+import { isMeantFor, releaseSet, startMigrated, swapVolumes, undoSwap } from '../custody/swap/swap.ts';
 import {
   commandFor,
   forgetSet,
@@ -138,7 +137,7 @@ async function startNewVersion({ context, journal }: Run, swap: Swap): Promise<v
   // Keep a StatefulSet that another client has applied for the new version. One for the old version cannot start.
   const isForOldVersion = live !== null && isMeantFor(swap.outgoing, live);
   if (isForOldVersion || (await liveRivals(context, swap.incoming)).length > 0) await swapVolumes(context, swap);
-  if (swap.incoming.migration !== undefined) await startSide(context, swap);
+  if (swap.incoming.migration !== undefined) await startMigrated(context, swap);
   else if (live === null || isForOldVersion) await putObject(context, namespace, workload);
   // A killed run may have created the StatefulSet, but not yet given its fields back to their managers.
   else if (deepEqual(live.spec, workload.spec)) await restoreManagers(context, namespace, workload);

@@ -7,7 +7,7 @@ import { wipe } from '../../custody/effects.ts';
 import { savedElsewhere } from '../../custody/permits.ts';
 import { checkCanStop } from '../../custody/swap/preflight.ts';
 import { stopReplicaSets } from '../../custody/swap/replica-sets.ts';
-import { deleteStopped, stopLimitMs, stopWorkload } from '../../custody/swap/stop.ts';
+import { deleteStopped, stopLimitMs, stopWorkload, untilRestartable } from '../../custody/swap/stop.ts';
 import type { Mover } from '../../movers/mover.ts';
 import { VOLUMES } from '../../movers/mover-pod.ts';
 import { leaderRecords } from '../../workload/leader-records.ts';
@@ -60,6 +60,7 @@ async function scaleBack(
   if (live === null || live.metadata.uid !== stopped.metadata.uid) return;
   // The workload keeps its data and takes more writes, so the copy must not be put back.
   await journal.save({ safetyCopy: earlier });
+  await untilRestartable(context, target.namespace, live);
   if (live.spec.replicas === 0)
     await context.client.patch(workloadsOf(target), nameOf(live), 'merge', { spec: { replicas } });
   const wasStopped = live.spec.replicas === 0 || live.metadata.generation !== stopped.metadata.generation;

@@ -152,6 +152,15 @@ export async function stopWorkload(
   return stopped;
 }
 
+/** A Deployment that is scaled up again does not wait for its last pod to end, so two servers would share its volume. */
+export async function untilRestartable(context: Context, namespace: string, workload: KubeObject): Promise<void> {
+  const set = typed(workload);
+  const hasEnded = async (): Promise<boolean> =>
+    (await liveVersionOf(context, namespace, workload))?.spec.replicas !== 0 ||
+    podsOf(set, await podsIn(context, namespace)).length === 0;
+  if (isDeployment(set)) await until(context, `${referenceTo(set)} has stopped`, hasEnded, stopLimitMs(set));
+}
+
 const scaledUp = (set: StatefulSet): OperationError =>
   new OperationError(
     `${referenceTo(set)} was scaled up again. Suspend its autoscaler, operator or GitOps controller first`,

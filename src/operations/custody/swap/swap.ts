@@ -35,6 +35,7 @@ import { checkSwappable } from './preflight.ts';
 import { claimsIn, deleteRetained, restorePolicies } from './rebind.ts';
 import { saveChangedConfiguration } from './recreated.ts';
 import { checkWhole, contested, displacedBy, hasAllVolumes, isCommitted, runSwap, withoutLost } from './run-swap.ts';
+import { untilRestartable } from './stop.ts';
 import {
   type Binding,
   commandFor,
@@ -210,6 +211,19 @@ const imagesOf = (workload: KubeObject) => typed(workload).spec.template.spec.co
 export const isMeantFor = ({ workload, migration }: VolumeSet, live: KubeObject): boolean =>
   deepEqual(imagesOf(live), imagesOf(workload)) && (migration === undefined || hasSameLayout(workload, live));
 
+/** Starts the incoming side of a migration, even if the other side's manifests have just taken its workload's name. */
+export async function startMigrated(context: Context, swap: Swap): Promise<void> {
+  const { outgoing, incoming } = swap;
+  await startSide(context, swap);
+  const live = await liveVersionOf(context, incoming.namespace, incoming.workload);
+  if (live === null || !isMeantFor(outgoing, live) || hasSameLayout(incoming.workload, live)) return;
+  context.warn(
+    `another client has applied the manifests of ${setName(outgoing)}, so ${nameOf(live)} is replaced again. It may have started empty, and anything written to it stays in its own directory`,
+  );
+  await swapVolumes(context, swap);
+  await startSide(context, swap);
+}
+
 /**
  * Whether this volume set is still in service. That includes the case in which a swap has scaled the workload down, but
  * has not yet deleted the workload or its claims.
@@ -227,6 +241,7 @@ async function isInPlace(context: Context, set: VolumeSet): Promise<boolean> {
 async function scaleBack(context: Context, { outgoing, incoming }: Swap): Promise<void> {
   const { namespace, workload } = incoming;
   const { persistentVolumeClaimRetentionPolicy } = workload.spec;
+  await untilRestartable(context, namespace, workload);
   // Restore the recorded replica count only if the workload is still at 0, because a user may have scaled it up in the
   // meantime.
   const replicas = (await liveVersionOf(context, namespace, workload))?.spec.replicas || workload.spec.replicas;
@@ -333,7 +348,7 @@ export async function useSet(
     const started = starts ? [adapted] : [];
     const mayBeDown = `${nameOf(workload)} may be down until "${commandFor('use', incoming)}" succeeds`;
     if (incoming.migration !== undefined)
-      await startSide(context, { outgoing, incoming }).catch(failedTo(context, mayBeDown));
+      await startMigrated(context, { outgoing, incoming }).catch(failedTo(context, mayBeDown));
     else
       for (const each of [...objects, ...(incoming.leaderRecords ?? []), ...started])
         await putObject(context, namespace, each).catch(
