@@ -125,12 +125,12 @@ async function resume(
     announce(run, recovery(state));
     await settle(run);
     const kept = run.journal.state.keptVolumes?.length ? await keptBy(run) : undefined;
-    return kept && conclude(run, kept);
+    if (kept !== undefined) return conclude(run, kept);
+    const set = state.cutOver ? await liveSource(run) : null;
+    if (set !== null) await confirmServing(run.context, set);
+    return undefined;
   };
-  const result = await withWayBack(run, finish, abandoned);
-  const set = result === undefined && state.cutOver ? await liveSource(run) : null;
-  if (set !== null) await confirmServing(context, set);
-  return result;
+  return withWayBack(run, finish, abandoned);
 }
 
 const liveSource = ({ context, options }: MigrationRun): Promise<StatefulSet | null> =>

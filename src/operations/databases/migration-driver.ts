@@ -85,6 +85,8 @@ export interface MigrationDriver {
   readonly sharedPositions?: Command;
   /** Why empty replicas cannot get the data from their primary. */
   readonly whyNoReplicas?: string;
+  /** Matches manifests that can make a pod a replica. */
+  readonly setsUpReplica?: RegExp;
   readonly dump?: DumpDriver;
 }
 

@@ -1,5 +1,5 @@
 import { kubectl } from '../base/commands.ts';
-import { operationsOnClaim } from '../base/facts/operations.ts';
+import { operationsIn, operationsOnClaim } from '../base/facts/operations.ts';
 import { memberOfClaim, setOf } from '../base/facts/owner.ts';
 import { claimNames } from '../base/facts/pod-facts.ts';
 import { setFacts } from '../base/facts/set-facts.ts';
@@ -90,9 +90,16 @@ const LOOK_FIRST = 'before you risk data, see which pods and claims there are, a
 /** Whether a fix is the read-only step (`LOOK_FIRST`) that `withDataEffects` puts before fixes that can lose data. */
 export const isPrecaution = ({ does }: Fix): boolean => does === LOOK_FIRST;
 
+/** A migration and its way back also exchange the claims of a workload that their journal does not name. */
+const ACROSS_WORKLOADS = /^perdure (migrate|volumes use) /;
+
 /** While volumes are exchanged, a claim may look lost or unused, and hold the only copy of the data. */
 const deletesBusyClaim = ({ commands }: Fix, world: World): boolean =>
-  targetsOf(commands, world).claims.some((claim) => operationsOnClaim(claim, world).length > 0);
+  targetsOf(commands, world).claims.some(
+    (claim) =>
+      operationsOnClaim(claim, world).length > 0 ||
+      operationsIn(claim.metadata.namespace, world).some(({ command = '' }) => ACROSS_WORKLOADS.test(command)),
+  );
 
 /**
  * Drops the fixes that delete a claim of an unfinished operation. Labels each other fix with its effect on data, and

@@ -1,5 +1,5 @@
 import type { KubeObject } from '../../../schema/object.ts';
-import { type Context, failedTo, OperationError } from '../../base/context.ts';
+import { type Context, failedTo, OperationError, uncancellable } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';
 import { isMarked } from '../../custody/created.ts';
 import { recordReplacing } from '../../custody/custodian.ts';
@@ -60,7 +60,7 @@ async function scaleBack(
   if (live === null || live.metadata.uid !== stopped.metadata.uid) return;
   // The workload keeps its data and takes more writes, so the copy must not be put back.
   await journal.save({ safetyCopy: earlier });
-  await untilRestartable(context, target.namespace, live);
+  await untilRestartable(uncancellable(context), target.namespace, live);
   if (live.spec.replicas === 0)
     await context.client.patch(workloadsOf(target), nameOf(live), 'merge', { spec: { replicas } });
   const wasStopped = live.spec.replicas === 0 || live.metadata.generation !== stopped.metadata.generation;

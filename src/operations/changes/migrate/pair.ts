@@ -16,8 +16,6 @@ import { isWorkload, referenceTo } from '../../workload/workload.ts';
 import { refuse } from '../change.ts';
 import { dataVolumeOf, isReplicaSet } from './source.ts';
 
-const SETS_UP_REPLICA = /replicaof|slaveof|pg_basebackup|primary_conninfo|replication_mode|(master|primary)_host/i;
-
 const isHook = ({ metadata }: KubeObject): boolean => metadata.annotations?.['helm.sh/hook'] !== undefined;
 
 /** Drops the nulls that templates leave, as the API server does, and gives Secrets their stored form. */
@@ -81,12 +79,12 @@ export function pairedParts(manifests: readonly KubeObject[], { profile, to, oth
   if (replicas === 0) refuse(`the new ${name} has 0 replicas`);
   if (replicas > 1 && !templateNames(primary).includes(parts[0]!.volume))
     refuse(`the ${replicas} pods of the new ${name} would share one claim`);
-  const { whyNoReplicas } = migrationOf(profile.name)!;
+  const { whyNoReplicas, setsUpReplica } = migrationOf(profile.name)!;
   if (whyNoReplicas !== undefined && replicas + all.length > 2)
     refuse(
       `the new manifests have replicas, but ${whyNoReplicas}. Migrate to one server, and seed its replicas afterwards`,
     );
-  if (replicas > 1 && !SETS_UP_REPLICA.test(JSON.stringify([primary.spec.template, belongingsAmong(manifests, parts)])))
+  if (replicas > 1 && !setsUpReplica?.test(JSON.stringify([primary.spec.template, belongingsAmong(manifests, parts)])))
     refuse(
       `nothing in the manifests makes the ${replicas} pods of the new ${name} replicate, so clients would also reach empty servers. Migrate to one pod, and add replicas afterwards`,
     );

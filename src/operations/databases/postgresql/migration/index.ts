@@ -87,6 +87,7 @@ export const postgresqlMigration: MigrationDriver = {
   logIn: (user, address) => shell([logIn], user, address),
   contents: inEachDatabase(`select current_database() as label, 'derived' as of_extension \\gset\n${CONTENTS_SQL}`),
   adoption,
+  setsUpReplica: /pg_basebackup|primary_conninfo|replication_mode|(master|primary)_host/i,
   sharedPositions: psql(`select 'subscription ' || subname from pg_subscription
     union all select 'replication slot ' || slot_name from pg_replication_slots where slot_type = 'logical' and not temporary`),
   dump: postgresqlDump,

@@ -49,4 +49,5 @@ export const redisMigration: MigrationDriver = {
   logIn: (user, address) => shell(['sign_in() {', ...LOGIN, '}', logIn], user, address),
   contents: inServer(`${KEYS}print_keys 0`),
   adoption,
+  setsUpReplica: /replicaof|slaveof|replication_mode|(master|primary)_host/i,
 };
