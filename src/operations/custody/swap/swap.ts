@@ -211,14 +211,14 @@ const imagesOf = (workload: KubeObject) => typed(workload).spec.template.spec.co
 export const isMeantFor = ({ workload, migration }: VolumeSet, live: KubeObject): boolean =>
   deepEqual(imagesOf(live), imagesOf(workload)) && (migration === undefined || hasSameLayout(workload, live));
 
-/** Starts the incoming side of a migration, even if the other side's manifests have just taken its workload's name. */
+/** Starts the incoming side of a migration, even if another chart has just taken its workload's name. */
 export async function startMigrated(context: Context, swap: Swap): Promise<void> {
-  const { outgoing, incoming } = swap;
+  const { incoming } = swap;
   await startSide(context, swap);
   const live = await liveVersionOf(context, incoming.namespace, incoming.workload);
-  if (live === null || !isMeantFor(outgoing, live) || hasSameLayout(incoming.workload, live)) return;
+  if (live === null || hasSameLayout(incoming.workload, live)) return;
   context.warn(
-    `another client has applied the manifests of ${setName(outgoing)}, so ${nameOf(live)} is replaced again. It may have started empty, and anything written to it stays in its own directory`,
+    `another client has applied manifests that keep the data elsewhere, so ${nameOf(live)} is replaced again. It may have started empty, and anything written to it stays in its own directory`,
   );
   await swapVolumes(context, swap);
   await startSide(context, swap);
