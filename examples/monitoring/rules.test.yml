@@ -255,3 +255,32 @@ tests:
       - { series: perdure_store_revision, values: "1x10" }
     alert_rule_test:
       - { eval_time: 10m, alertname: PerdureOperatorMissing, exp_alerts: [] }
+
+  # sdb is throttled for 25 minutes, nvme0n1 has a deep queue of fast requests, and sdc is slow but nearly idle.
+  - interval: 1m
+    input_series:
+      - { series: 'node_disk_io_time_weighted_seconds_total{instance="a",device="sdb"}', values: "0+720x25 18000x14" }
+      - { series: 'node_disk_reads_completed_total{instance="a",device="sdb"}', values: "0x40" }
+      - { series: 'node_disk_read_time_seconds_total{instance="a",device="sdb"}', values: "0x40" }
+      - { series: 'node_disk_writes_completed_total{instance="a",device="sdb"}', values: "0+6000x25 150000x14" }
+      - { series: 'node_disk_write_time_seconds_total{instance="a",device="sdb"}', values: "0+720x25 18000x14" }
+      - { series: 'node_disk_io_time_weighted_seconds_total{instance="a",device="nvme0n1"}', values: "0+720x40" }
+      - { series: 'node_disk_reads_completed_total{instance="a",device="nvme0n1"}', values: "0x40" }
+      - { series: 'node_disk_read_time_seconds_total{instance="a",device="nvme0n1"}', values: "0x40" }
+      - { series: 'node_disk_writes_completed_total{instance="a",device="nvme0n1"}', values: "0+3000000x40" }
+      - { series: 'node_disk_write_time_seconds_total{instance="a",device="nvme0n1"}', values: "0+720x40" }
+      - { series: 'node_disk_io_time_weighted_seconds_total{instance="a",device="sdc"}', values: "0+6x40" }
+      - { series: 'node_disk_reads_completed_total{instance="a",device="sdc"}', values: "0x40" }
+      - { series: 'node_disk_read_time_seconds_total{instance="a",device="sdc"}', values: "0x40" }
+      - { series: 'node_disk_writes_completed_total{instance="a",device="sdc"}', values: "0+60x40" }
+      - { series: 'node_disk_write_time_seconds_total{instance="a",device="sdc"}', values: "0+6x40" }
+    alert_rule_test:
+      - { eval_time: 14m, alertname: DiskSaturated, exp_alerts: [] }
+      - eval_time: 20m
+        alertname: DiskSaturated
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: a, device: sdb }
+            exp_annotations:
+              runbook_url: "docs/alerts.md#disksaturated"
+              summary: Disk sdb of a is saturated, with 12 requests in its queue
+      - { eval_time: 32m, alertname: DiskSaturated, exp_alerts: [] }

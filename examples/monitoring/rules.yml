@@ -29,6 +29,19 @@ groups:
           summary: "The volume of claim {{ $labels.namespace }}/{{ $labels.persistentvolumeclaim }} is {{ $value | humanizePercentage }} full"
           runbook_url: docs/alerts.md#volumefilling
 
+      # A device that serves requests in parallel can be busy all the time and still have capacity left, and a throttled
+      # cloud disk can have a long queue while it seems idle part of the time. So this needs both a queue and slow requests.
+      - alert: DiskSaturated
+        expr: >-
+          rate(node_disk_io_time_weighted_seconds_total{device!~"(loop|ram|sr).*"}[5m]) > 2
+          and (rate(node_disk_read_time_seconds_total[5m]) + rate(node_disk_write_time_seconds_total[5m]))
+          / (rate(node_disk_reads_completed_total[5m]) + rate(node_disk_writes_completed_total[5m])) > 0.02
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Disk {{ $labels.device }} of {{ $labels.instance }} is saturated, with {{ printf "%.0f" $value }} requests in its queue'
+          runbook_url: docs/alerts.md#disksaturated
+
       - alert: MemberRestarted
         expr: >-
           increase(kube_pod_container_status_restarts_total[10m]) > 0

@@ -16,8 +16,8 @@ const LEFT_OPEN = ['class-unnamed', 'no-backup'];
 /** The other true findings (model-labelled). The what-if examples are flawed on purpose. */
 const EXPECTED: Readonly<Record<string, readonly string[]>> = {
   'postgres/postgres.yaml': ['reclaim-delete', 'image-moves'],
-  'what-if/db-immediate.yaml': ['no-readiness', 'no-budget', 'class-binds-early'],
-  'what-if/db-spread.yaml': ['no-readiness', 'no-budget'],
+  'what-if/db-immediate.yaml': ['no-readiness', 'no-budget', 'class-binds-early', 'class-unencrypted'],
+  'what-if/db-spread.yaml': ['no-readiness', 'no-budget', 'class-unencrypted'],
   'what-if/leader.yaml': ['no-budget'],
   'what-if/orders.yaml': ['no-budget', 'no-spread'],
   'what-if/web.yaml': ['no-budget'],

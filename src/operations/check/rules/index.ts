@@ -16,6 +16,7 @@ import {
   classUnnamed,
   reclaimDelete,
 } from './classes.ts';
+import { classUnencrypted } from './encryption.ts';
 import { unknownField } from './fields.ts';
 import { IMAGE_CHECKS } from './images.ts';
 import { claimsDiffer, clusterOneZone, imagesDiffer, noNodeToReturnTo, restartsOften, volumeOnNode } from './live.ts';
@@ -106,6 +107,7 @@ export const CHECKS: readonly Check[] = [
   reclaimDelete,
   classBindsEarly,
   classDriverRemoved,
+  classUnencrypted,
   claimsGoWithSet,
   parallelLeader,
   membersUnnamed,

@@ -31,6 +31,7 @@ export const object = (apiVersion: string, kind: string, name: string, rest: obj
 export const storageClass = (part: object = {}): KubeObject =>
   object('storage.k8s.io/v1', 'StorageClass', 'fast', {
     provisioner: 'ebs.csi.aws.com',
+    parameters: { encrypted: 'true' },
     reclaimPolicy: 'Retain',
     volumeBindingMode: 'WaitForFirstConsumer',
     allowVolumeExpansion: true,
@@ -333,6 +334,19 @@ export const CASES: readonly CheckCase[] = [
     severity: 'risk',
     reason: 'ClassBindsImmediately',
     others: [storageClass({ volumeBindingMode: 'Immediate' })],
+  },
+  {
+    check: 'class-unencrypted',
+    severity: 'note',
+    reason: 'ClassEncryptionUnknown',
+    params: { accountDefault: 'EBS encryption by default' },
+    others: [storageClass({ parameters: { type: 'gp3' } })],
+  },
+  {
+    check: 'class-unencrypted',
+    severity: 'risk',
+    reason: 'ClassUnencrypted',
+    others: [storageClass({ provisioner: 'csi.hetzner.cloud' })],
   },
   {
     check: 'class-fixed-size',
