@@ -6,6 +6,7 @@ import { accepts } from '../custody/risks.ts';
 import { bindingOf, successorOf } from '../custody/swap/bindings.ts';
 import { newSetId } from '../custody/swap/swap.ts';
 import { commandFor, setsIn, type VolumeSet } from '../custody/swap/volume-set.ts';
+import { restartOf } from '../databases/day-two.ts';
 import { leadersOf } from '../policy/snapshot.ts';
 import {
   type ChangeOptions,
@@ -19,15 +20,17 @@ import {
   type Work,
 } from './change.ts';
 import { planStops } from './gate/evict.ts';
+import type { Judge } from './gate/judge.ts';
 import { judgeRebuild } from './gate/judge-rebuild.ts';
 import { untilHealthy } from './gate/restart.ts';
 import { hasPolicy, type View } from './gate/view.ts';
 import { runChange } from './run.ts';
+import { comparison, planSeeding } from './seed/plan.ts';
 import { isRecent, isUnreadySince } from './volumes/first-start.ts';
 import { checkNewClaims } from './volumes/quota.ts';
 import { restartOnVolumes } from './volumes/restart-on.ts';
 import { templatesOf } from './volumes/selection.ts';
-import { checkSwap, claimInService, KEEPS_VOLUMES } from './volumes/swap.ts';
+import { checkSwap, claimInService, type Incoming, KEEPS_VOLUMES } from './volumes/swap.ts';
 
 export interface RebuildOptions extends ChangeOptions {
   /** The member to rebuild, as a pod name or an ordinal. */
@@ -72,6 +75,7 @@ async function plan(run: Run, view: View, options: RebuildOptions, earlier: Chan
   const member = memberOf(snapshot.facts, options.member);
   const { name } = member;
   const reason = `${name} was rebuilt`;
+  const { seeder } = restartOf(snapshot.profile?.name);
   // A member's sync can outlast the command's timeout, and running the command again must not restart that sync. So
   // check whether an earlier run has already given the member an empty volume.
   const syncing = (await setsIn(run.context, options.namespace)).findLast((each) =>
@@ -80,7 +84,8 @@ async function plan(run: Run, view: View, options: RebuildOptions, earlier: Chan
   if (syncing !== undefined || earlier?.keptVolumes?.length) {
     const description = `wait until ${name} has caught up on the volume that it got earlier`;
     const risks = syncing === undefined ? [] : [`to start over, first go back: ${commandFor('use', syncing)}`];
-    return { steps: [{ name: 'sync', description, run: (within) => untilHealthy(within, name) }], risks };
+    const sync: Step = { name: 'sync', description, run: (within) => untilHealthy(within, name) };
+    return { steps: [sync, ...(seeder ? [comparison(seeder, name)] : [])], risks };
   }
   const { claims: chosen = [] } = options;
   const discard = accepts(options, 'replica-data');
@@ -99,29 +104,38 @@ async function plan(run: Run, view: View, options: RebuildOptions, earlier: Chan
   const bindings = await Promise.all(
     names.map(async (each) => bindingOf(successorOf(await claimInService(run, each)), null)),
   );
-  await checkNewClaims(
-    run,
-    bindings.map(({ claim }) => claim),
-  );
+  const claims = bindings.map(({ claim }) => claim);
+  await checkNewClaims(run, claims);
   await checkSwap(run, member, names);
   const [leader] = leadersOf(snapshot);
-  const incoming = { id: newSetId(run.context, 'new'), bindings };
+  const empty = { id: newSetId(run.context, 'new'), bindings };
+  const swapIn = (within: Run, incoming: Incoming, judge: Judge = gate.judge): Promise<void> =>
+    restartOnVolumes(within, {
+      set,
+      member: name,
+      incoming,
+      gate: { ...gate, judge },
+      reason,
+      supersedes: () => !discard,
+    });
   const step: Step = {
     name: 'rebuild',
     description: `restart ${name} with an empty ${listed(names)}, and wait until it has caught up with ${leader}`,
-    run: (within) =>
-      restartOnVolumes(within, { set, member: name, incoming, gate, reason, supersedes: () => !discard }),
+    run: (within) => swapIn(within, empty),
   };
+  const load = `the pod's own start-up has to copy the data from ${leader}, as for a new replica. That puts load on ${leader}`;
+  const copy = seeder
+    ? await planSeeding(run, view, { seeder, member, templates, claims, judge: gate.judge, swapIn })
+    : { steps: [step], risks: [load] };
   const risks = [
-    `the pod's own start-up has to copy the data from ${leader}, as for a new replica. That puts load on ${leader}`,
     ...(discard ? [`whatever only ${name} has will be missing from the database`] : []),
     `any damage in the files of ${leader} is copied too, so check its tables before you release the old volumes`,
     KEEPS_VOLUMES,
   ];
-  return inSequence(stop, { steps: [step], risks, volumeSets: 1 });
+  return inSequence(stop, copy, { steps: [], risks, volumeSets: 1 });
 }
 
-/** Gives a replica an empty volume and lets it sync, once another member is proved to hold the data. @throws OperationError */
+/** Gives a replica a new volume with the leader's data, once another member is proved to hold the data. @throws OperationError */
 export function rebuild(options: RebuildOptions, context: OperationContext): Promise<ChangeResult> {
   const { name, member, claims } = options;
   const command = commandLine(`rebuild pod/${/^\d+$/.test(member) ? `${name}-${member}` : member}`, options, {

@@ -53,7 +53,7 @@ it.each([
     'RebuildOutOfOrder',
     'RebuildOutOfOrder',
   ],
-  ['a MariaDB replica', { profile: { ...KINDS.replicated, name: 'mariadb' } }, 'RebuildFromLog', 'RebuildFromLog'],
+  ['a MariaDB replica', { profile: { ...KINDS.replicated, name: 'mariadb' } }, 'yes', 'yes'],
   ['a voter', { profile: KINDS.quorum }, 'RebuildUnsupported', 'RebuildUnsupported'],
 ])('%s', (_, scene, plain, discarding) => {
   expect([outcome(scene, {}), outcome(scene, { discard: true })]).toEqual([plain, discarding]);

@@ -20,8 +20,6 @@ const FORCE = `To rebuild it anyway, pass ${flagFor('replica-data')}; its old vo
 const rebuilding = reasons({
   RebuildUnsupported: (p: { profile: string }) =>
     `an empty ${p.profile} member does not rejoin by itself. Replace it with the database's own tools`,
-  RebuildFromLog: (_: Record<string, never>) =>
-    'an empty replica does not rejoin by itself with all data: it gets only what the binary logs still have. Seed it from a dump or a clone',
   RebuildOfLeader: (_: Record<string, never>) => 'it is the leader. Switch over first',
   RebuildOfSecondLeader: (_: Record<string, never>) =>
     `it is one of several leaders. Save the writes that only it has, make it a replica again (in PostgreSQL, create standby.signal and restart it), and then pass ${flagFor('replica-data')}`,
@@ -122,7 +120,6 @@ function whyNotRebuild(
   if (pod.metadata.deletionTimestamp) return health.MemberTerminating({ member: name });
   if (data === null || report === undefined) return trouble.NoLeader({});
   if (!rejoinsEmpty(data)) return rebuilding.RebuildUnsupported({ profile: data.profile });
-  if (restartOf(data.profile).resyncsFromLog) return rebuilding.RebuildFromLog({});
   if (report.role === 'leader' && leadersOf(snapshot).length > 1) return rebuilding.RebuildOfSecondLeader({});
   const leader = leaderOf(report, data);
   const closed = databaseGate(snapshot) ?? snapshot.claimsAtRisk?.[name];

@@ -21,11 +21,15 @@ export function logSourceOf(name: string, snapshot: PolicySnapshot): string | un
 }
 
 /** Makes the source of a member's log keep it until `releaseLog`. If that is not possible, the change goes on with a warning. */
-export async function keepLogFor(run: Run, name: string, snapshot: PolicySnapshot): Promise<void> {
+export async function keepLogFor(
+  run: Run,
+  name: string,
+  snapshot: PolicySnapshot,
+  source = logSourceOf(name, snapshot),
+): Promise<void> {
   const { context, keptLogs } = run;
   const { profile, facts, partners = [] } = snapshot;
   const { keepLog } = restartOf(profile?.name);
-  const source = logSourceOf(name, snapshot);
   if (keepLog === undefined || source === undefined || !driverOf(profile!).runsScripts) return;
   if (keptLogs.get(name)?.source === source) return;
   await releaseLog(run, name);

@@ -45,8 +45,9 @@ export async function checkSwap(run: Run, { name, pod }: Member, claims: readonl
   await checkClaims(run, name, claims);
 }
 
-/** New volumes, or a kept `VolumeSet`, which has a `createdAt`. */
-export type Incoming = Pick<VolumeSet, 'id' | 'bindings'> & Partial<Pick<VolumeSet, 'createdAt'>>;
+/** New volumes, or a kept `VolumeSet`, which has a `createdAt`. `isSeeded` means that a rebuild has filled them. */
+export type Incoming = Pick<VolumeSet, 'id' | 'bindings'> &
+  Partial<Pick<VolumeSet, 'createdAt'>> & { readonly isSeeded?: true };
 
 interface Details {
   readonly reason: string;
@@ -64,7 +65,7 @@ export async function swapMember(
   run: Run,
   workload: KubeObject,
   member: string,
-  { id, bindings, createdAt: keptAt }: Incoming,
+  { id, bindings, createdAt: keptAt, isSeeded }: Incoming,
   { reason, supersedes, found }: Details,
 ): Promise<VolumeSet> {
   const { context, options, journal } = run;
@@ -90,13 +91,13 @@ export async function swapMember(
     ...common,
     id: newSetId(context, 'old'),
     bindings: displaced,
-    isRebuilt: bindings.every(({ volume }) => !volume),
+    isRebuilt: isSeeded ?? bindings.every(({ volume }) => !volume),
     held:
       typeof found?.reading === 'object'
         ? found.reading.evidence.leaders.filter((each) => each.member === member)
         : undefined,
   };
-  if (outgoing.isRebuilt && displaced.some(({ volume }) => volume?.reclaimPolicy === 'Retain'))
+  if (outgoing.isRebuilt && !isSeeded && displaced.some(({ volume }) => volume?.reclaimPolicy === 'Retain'))
     context.warn(`the old volumes of ${member} have the reclaim policy Retain. The new ones get that of their class`);
   const incoming = { ...common, id, bindings: inheritingRetain(bindings, displaced) };
   await updateLedger(context, options, (ledger) => {

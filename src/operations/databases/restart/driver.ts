@@ -1,5 +1,6 @@
 // What a change needs to know before it restarts, rebuilds or demotes a member.
 import type { Container } from '../../base/observed.ts';
+import type { Seeder } from './seeder.ts';
 
 export interface RestartDriver {
   /** Finds the running settings that a restart would change, because the server then reads its configuration again. */
@@ -28,8 +29,8 @@ export interface RestartDriver {
   readonly failoverManager?: string;
   /** A voter can rejoin with an empty volume, because its identity in the cluster is not stored there. */
   readonly rejoinsEmpty?: true;
-  /** An empty replica replays the leader's log instead of copying its data. */
-  readonly resyncsFromLog?: true;
+  /** For a database whose empty replica replays the leader's log instead of copying its data. */
+  readonly seeder?: Seeder;
 }
 
 /** The commands that keep a copy of a server's data on its volume, out of the reach of its next start. */

@@ -1,4 +1,5 @@
 import type { Restarts } from '../../database.ts';
+import { seederFor } from '../../mysql/rebuild/index.ts';
 import { keepLogFor } from '../../mysql/restart/keep-log.ts';
 import { nextStartFor } from '../../mysql/restart/next-start.ts';
 import { reconnectFor } from '../../mysql/restart/reconnect.ts';
@@ -13,7 +14,7 @@ export const mariadbRestarts: Restarts = {
       nextStart: nextStartFor('mariadb'),
       reconnect: reconnectFor('mariadb'),
       keepLog: keepLogFor('mariadb'),
-      resyncsFromLog: true,
+      seeder: seederFor('mariadb'),
     },
   },
 };

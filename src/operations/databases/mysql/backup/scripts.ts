@@ -11,7 +11,7 @@ export const inServer = (flavor: Flavor, scripts: readonly string[], ...args: re
 /** Builds a command for one stage of a restore. `scripts` can use temporary-server.sh to work on the restored data. */
 export const onFiles = (
   flavor: Flavor,
-  stage: 'load' | 'replay' | 'password',
+  stage: 'load' | 'replay' | 'password' | 'follow',
   ...scripts: readonly string[]
 ): Command =>
   shell(

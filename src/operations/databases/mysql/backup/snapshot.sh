@@ -7,9 +7,11 @@ case $log_bin:$version:$settings in
   1:[!5]*'|ON|'*) attempts='idle idle idle idle idle locked locked plain' ;;
   *) attempts=plain ;;
 esac
+has_no_slow_statement() { [ "$(sql -e "SELECT COUNT(*) FROM information_schema.processlist WHERE command IN ('Query', 'Execute') AND user <> 'system user' AND info IS NOT NULL AND time > 1")" = 0 ]; }
 # begin_snapshot ATTEMPT: prints the SQL that starts the dump's transaction. When run, that SQL outputs the snapshot's
 # position as "gtids=..." or "unknown". It raises an error if the attempt fails.
-begin_snapshot() {
+begin_snapshot() { snapshot_sql "$1"; }
+snapshot_sql() {
   start='START TRANSACTION WITH CONSISTENT SNAPSHOT;'
   measured="SET @before = @@global.gtid_executed; $start SET @committing = @@global.gtid_owned; SET @after = @@global.gtid_executed;"
   checked="SET sql_big_selects = IF(@before = @after AND @committing = '', 'ON', 'busy'); SELECT CONCAT('gtids=', REPLACE(@after, CHAR(10), ''));"
@@ -21,7 +23,7 @@ begin_snapshot() {
     locked)
       # Take the global read lock only if no slow statement is running. The lock would wait for that statement, and
       # would block other clients in the meantime.
-      [ "$(sql -e "SELECT COUNT(*) FROM information_schema.processlist WHERE command IN ('Query', 'Execute') AND user <> 'system user' AND info IS NOT NULL AND time > 1")" = 0 ] &&
+      has_no_slow_statement &&
         echo "SET lock_wait_timeout = 1; FLUSH TABLES WITH READ LOCK; $measured UNLOCK TABLES; SET lock_wait_timeout = DEFAULT; $checked" ;;
   esac
 }

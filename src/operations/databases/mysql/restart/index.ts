@@ -1,4 +1,5 @@
 import type { Restarts } from '../../database.ts';
+import { seederFor } from '../rebuild/index.ts';
 import { keepLogFor } from './keep-log.ts';
 import { nextStartFor } from './next-start.ts';
 import { reconnectFor } from './reconnect.ts';
@@ -13,7 +14,7 @@ export const mysqlRestarts: Restarts = {
       nextStart: nextStartFor('mysql'),
       reconnect: reconnectFor('mysql'),
       keepLog: keepLogFor('mysql'),
-      resyncsFromLog: true,
+      seeder: seederFor('mysql'),
       failoverManager: 'Group Replication',
     },
     'mysql-group-replication': { nextStart: nextStartFor('mysql'), stepsDown: true },
