@@ -304,7 +304,7 @@ describe('rotate', () => {
     ['a second copy', { image: 'redis', env: [fromKey('REDIS_PASSWORD'), fromKey('REDIS_MASTER_PASSWORD', 'other')] }],
     ['replication also uses', { env: [fromKey('POSTGRES_PASSWORD'), fromKey('POSTGRES_REPLICATION_PASSWORD')] }],
     ['variables.*scale to 0', { image: 'redis', env: [] }],
-    ['runs Sentinel.*scale to 0', { image: 'redis', ports: [{ containerPort: 6379 }, { containerPort: 26379 }] }],
+    ['a Sentinel whose ID starts with 0a1b2c3d', { image: 'redis', state: { extra: 'monitor 0a1b2c3d' } }],
     ['livenessProbe', { livenessProbe: { exec: { command: ['sh', '-c', 'PGPASSWORD=$POSTGRES_PASSWORD psql -l'] } } }],
     [
       'readinessProbe',

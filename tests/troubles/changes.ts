@@ -12,7 +12,7 @@ import type { Attempt, Outcome } from './disruptions.ts';
 
 /** Refusals that follow from the kind of database, and not from its state. */
 const UNSUPPORTED =
-  /does not rejoin by itself|has no switchover|takes its roles from its own configuration|rotate supports only|Sentinel monitors|runs Sentinel/;
+  /does not rejoin by itself|has no switchover|takes its roles from its own configuration|rotate supports only|only monitors a database/;
 
 export async function change({ stage, insists }: Attempt, ...args: string[]): Promise<Outcome> {
   await makeRoom(stage.kube);

@@ -15,6 +15,10 @@ export interface Report {
   readonly isExpired: boolean;
   /** How many replicas are logged in as the account. */
   readonly replicas: number;
+  /** The ID of the server's process, if its monitors know it by that. */
+  readonly id: string | undefined;
+  /** For each failover manager that is logged in, the start of its ID. */
+  readonly monitors: readonly string[];
   /** Why a rotation must not begin. */
   readonly obstacles: readonly string[];
 }
@@ -52,6 +56,8 @@ export function parseReport(text: string): Report | null {
     follows: lines.includes('follows'),
     isExpired: lines.includes('expired'),
     replicas: lines.filter((line) => line === 'replica').length,
+    id: after('id ')[0],
+    monitors: after('monitor '),
     obstacles: after('obstacle '),
   };
 }

@@ -31,11 +31,13 @@ import { withRestartAdvice } from './passwords/by-restart.ts';
 import { checkNoOtherDatabase, consumersAmong, neighborsOf, planClients } from './passwords/clients.ts';
 import { planCopies } from './passwords/copies.ts';
 import { hostsOf } from './passwords/hosts.ts';
+import { monitorSetsOf } from './passwords/monitors.ts';
 import { isObsolete } from './passwords/obsolete.ts';
 import { risksOf, whyBadPassword } from './passwords/obstacles.ts';
 import { planRepair, type Repair } from './passwords/overwritten.ts';
 import { checkManifests, checkMembers, checkRepairable, refuseIf } from './passwords/preflight.ts';
 import {
+  allSetsOf,
   createRecord,
   deleteRecord,
   finishing,
@@ -55,6 +57,7 @@ import {
   publish,
   replacePassword,
   revokeOld,
+  revokeStored,
   untilDelivered,
   verify,
   writeSecret,
@@ -98,6 +101,10 @@ async function identify(run: Run, { snapshot }: View, { name, user }: RotateOpti
   const { profile, facts, partners = [] } = snapshot;
   const recognized = profile === undefined ? await recognizeWorkload(run.context, facts.set) : undefined;
   if (recognized !== undefined) refuse(`sts/${name} has no profile; ${annotationAdvice(recognized)}`);
+  if ([...ENGINES.values()].some(({ monitors }) => monitors && monitors.profile.name === profile?.name))
+    refuse(
+      `sts/${name} only monitors a database. Rotate the password of that database's StatefulSet, which includes it`,
+    );
   if (profile === undefined || !ENGINES.has(profile.name))
     refuse(
       withRestartAdvice(
@@ -122,6 +129,12 @@ async function identify(run: Run, { snapshot }: View, { name, user }: RotateOpti
     ...{ ...account, profile: profile.name, sets: all.map((each) => each.name) },
     ...{ old: passwordIn(secret, account.secret), new: generate(run.context.random) },
     hosts: await hostsOf(run, all, account.secret),
+    monitors: await monitorSetsOf(
+      run,
+      snapshot,
+      all.map(({ set }) => set),
+      account.secret,
+    ),
   };
   return { fresh: { ...fresh, urls: Object.keys(rewrittenUrls(secret, fresh)) }, secret };
 }
@@ -148,7 +161,7 @@ async function resume(run: Run, record: Rotation, fresh: Rotation, password = re
 async function reconcile(run: Run, saved: Rotation, fresh: Rotation, options: RotateOptions): Promise<Rotation | null> {
   if (saved.sets[0] !== options.name || saved.user !== fresh.user || !isSameKey(saved.secret, fresh.secret))
     refuseAsUnfinished(run, saved);
-  const record = { ...saved, hosts: fresh.hosts };
+  const record = { ...saved, hosts: fresh.hosts, monitors: fresh.monitors };
   if (await isObsolete(run, record, fresh.old, options.password)) return null;
   // After a restore, the database may be back at the old password although the Secret has the new one.
   const servers = record.published && fresh.old === record.new ? await answeringServers(run, record) : [];
@@ -217,7 +230,10 @@ async function plan(run: Run, view: View, options: RotateOptions, earlier: Chang
   const engine = ENGINES.get(fresh.profile)!;
   if (keepOld && engine.overlap === 'none')
     refuse(`${fresh.profile} cannot keep the old password valid beside the new one`);
-  if (options.password !== undefined) refuseIf(whyBadPassword(options.password, engine));
+  if (options.password !== undefined)
+    refuseIf(
+      whyBadPassword(options.password, engine) ?? (fresh.monitors && engine.monitors?.whyBadPassword(options.password)),
+    );
 
   const saved = await readRecord(run, fresh.secret);
   const record = saved && (await reconcile(run, saved, fresh, options));
@@ -236,7 +252,8 @@ async function plan(run: Run, view: View, options: RotateOptions, earlier: Chang
     ? { ...record, old: record.new, new: record.old, published: undefined, isRecovery: true }
     : (record ?? (isInPlace ? fresh : { ...fresh, new: password ?? fresh.new }));
   if (hasBegun) run.journal.state = { ...run.journal.state, login: gateLogin(record) };
-  const read = hasBegun || asked.sets.length > 1 ? await viewsOf(run, asked.sets, { query: true }) : [view];
+  const sets = allSetsOf(asked);
+  const read = hasBegun || sets.length > 1 ? await viewsOf(run, sets, { query: true }) : [view];
   const views: View[] = [];
   for (const each of read)
     views.push(hasBegun ? each : await inSet(run, each.snapshot.facts.name, () => rereadIfUnhealthy(run, each)));
@@ -265,7 +282,7 @@ async function plan(run: Run, view: View, options: RotateOptions, earlier: Chang
       : inSequence(
           step(
             'add-password',
-            `add the new password for ${rotation.user} in the database, beside the old one`,
+            `add the new password for ${rotation.user} in the database${rotation.monitors ? ' and its Sentinels' : ''}, beside the old one`,
             addPassword,
           ),
           step('update-secret', `write the new password to ${key}`, publish),
@@ -278,6 +295,9 @@ async function plan(run: Run, view: View, options: RotateOptions, earlier: Chang
       untilDelivered,
     ),
     engine.overlap === 'until-revoked' ? step('revoke', 'revoke the old password', revokeOld) : NO_WORK,
+    rotation.monitors
+      ? step('revoke', 'revoke the old password wherever a configuration file has kept it', revokeStored)
+      : NO_WORK,
     step(
       'verify',
       `verify that every member accepts the new password and rejects the old one, then delete ${stored}`,

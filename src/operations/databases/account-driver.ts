@@ -1,6 +1,7 @@
 // How a database changes a password, and which environment variables pass the password to its official and Bitnami
 // images.
 import type { Container } from '../base/observed.ts';
+import type { DataProfile } from './profile.ts';
 
 /**
  * The environment variables that may hold one account's password and user name. For each variable NAME, a container may
@@ -12,6 +13,17 @@ interface Convention {
   readonly defaultUser?: string;
   /** If true, and no earlier convention matches the container, this is the admin account that Perdure logs in as. */
   readonly mayAdminister?: boolean;
+}
+
+/** For failover managers that keep the password in their own configuration, as Sentinels do. */
+export interface MonitorDriver {
+  /** The profile of those that have their own StatefulSet. */
+  readonly profile: DataProfile;
+  /** Whether a container of a member's pod runs one. */
+  runsIn(container: Container): boolean;
+  /** Like those of the `AccountDriver`, which then also need the operations `persist` and `revoke`. */
+  readonly scripts: readonly string[];
+  whyBadPassword(password: string): string | undefined;
 }
 
 export interface AccountDriver {
@@ -28,8 +40,7 @@ export interface AccountDriver {
   /** True if a replica keeps the password for its source in its own files. */
   readonly storesReplicationLogin?: boolean;
   readonly hash?: (password: string) => string;
-  /** Returns the reason why a container of the pod would go on using the old password. */
-  readonly whyKeepsPassword?: (container: Container) => string | undefined;
+  readonly monitors?: MonitorDriver;
   /** What else may log in with the password. Without an overlap, it fails as soon as the password changes. */
   readonly logins?: {
     /** Matches the variables from which replication takes its password. */

@@ -46,12 +46,15 @@ export async function whyAbsentMemberObjects(
   all: readonly SetFacts[],
   reports: readonly Report[],
 ): Promise<string | undefined> {
-  if (!ENGINES.get(rotation.profile)?.storesReplicationLogin || accepts(run.options, 'absent-members'))
-    return undefined;
+  const isMonitored = rotation.monitors !== undefined;
+  const storesLogin = isMonitored || ENGINES.get(rotation.profile)?.storesReplicationLogin;
+  if (!storesLogin || accepts(run.options, 'absent-members')) return undefined;
   const left = (await claimsIn(run.context, run.options.namespace))
     .filter(({ metadata, spec }) => spec.volumeName && !metadata.deletionTimestamp)
     .map(nameOf)
     .filter((claim) => all.some((facts) => isLeftOver(facts, claim)));
+  if (left.length > 0 && isMonitored)
+    return `a scale-down has left ${listed(left)}, where a configuration file may have the present password. After a scale-up, that member could not log in to the others. Scale up first, or pass ${flagFor('absent-members')}`;
   if (left.length === 0 || !(await mayReplicate(run, rotation, all, reports))) return undefined;
   return `a scale-down has left ${listed(left)}, where a replica may have stored the present password of ${rotation.user}. After a scale-up, it would serve old data and never catch up. Scale up first, or pass ${flagFor('absent-members')}`;
 }

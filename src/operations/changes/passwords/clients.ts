@@ -12,7 +12,7 @@ import { containerFor, type DataProfile, profileFor } from '../../members/index.
 import { permissions } from '../../workload/permissions.ts';
 import { type Run, refuse, type Work } from '../change.ts';
 import { waitUntil } from '../wait.ts';
-import { type Rotation, readRecord } from './record.ts';
+import { allSetsOf, type Rotation, readRecord } from './record.ts';
 
 const KINDS = {
   sts: STATEFUL_SETS,
@@ -36,8 +36,9 @@ interface Consumer extends Neighbor {
 
 export async function neighborsOf(
   { context, options: { namespace } }: Run,
-  { sets }: Rotation,
+  rotation: Rotation,
 ): Promise<readonly Neighbor[]> {
+  const sets = allSetsOf(rotation);
   const lists = Object.entries(KINDS).map(async ([kind, resource]) => {
     const list = await context.client.list<KubeObject>({ ...resource, namespace }).catch(unlessForbidden);
     const unknown = `you may not list ${resource.resource}, so it is unknown whether any of them uses the password`;

@@ -19,7 +19,6 @@ import type { Pod } from '../../base/observed.ts';
 import { listed } from '../../base/text.ts';
 import type { AccountDriver } from '../../databases/account-driver.ts';
 import { isOwnerMark } from '../../workload/owners.ts';
-import { withRestartAdvice } from './by-restart.ts';
 import type { Rotation } from './record.ts';
 import { rewrittenUrls } from './urls.ts';
 
@@ -51,13 +50,11 @@ export function whySecretIsFixed(secret: KubeObject): string | undefined {
 export function whyPodDepends(
   spec: Pod['spec'],
   sources: Sources,
-  { secret, profile }: Rotation,
-  { whyKeepsPassword, logins, conventions }: AccountDriver,
+  { secret }: Rotation,
+  { logins, conventions }: AccountDriver,
 ): string | undefined {
+  if (logins === undefined) return undefined;
   for (const container of spec.containers) {
-    const kept = whyKeepsPassword?.(container);
-    if (kept !== undefined) return withRestartAdvice(kept, profile);
-    if (logins === undefined) continue;
     const values = valuesIn(container, spec, sources);
     const names = [...values.keys()]
       .map((name) => name.replace(/_FILE$/, ''))

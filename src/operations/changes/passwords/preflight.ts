@@ -1,5 +1,6 @@
 import type { KubeObject } from '../../../schema/object.ts';
 import { ENGINES } from '../../accounts/engines.ts';
+import { whyMonitorsObject } from '../../accounts/monitor-reports.ts';
 import { acceptsNew } from '../../accounts/reports.ts';
 import { isSameKey, keyText, readSources } from '../../accounts/sources.ts';
 import { findJournal } from '../../custody/journal.ts';
@@ -9,6 +10,7 @@ import { type Run, refuse } from '../change.ts';
 import { whyBusy } from '../gate/judge.ts';
 import type { View } from '../gate/view.ts';
 import { whyAbsentMemberObjects } from './absent-members.ts';
+import { inspectMonitors } from './monitors.ts';
 import { whyPodDepends, whySecretIsFixed, whyServersObject } from './obstacles.ts';
 import type { Rotation } from './record.ts';
 import { inspect } from './servers.ts';
@@ -77,6 +79,7 @@ export async function checkMembers(run: Run, rotation: Rotation, views: readonly
   if (unhealthy !== undefined) refuse(`the database is not healthy: ${unhealthy}`);
   const reports = await inspect(run, rotation).catch(failed);
   refuseIf(whyServersObject(reports, rotation, ENGINES.get(rotation.profile)!));
+  refuseIf(whyMonitorsObject(await inspectMonitors(run, rotation).catch(failed), reports));
   const sets = views.map(({ snapshot }) => snapshot.facts);
   refuseIf(await whyAbsentMemberObjects(run, rotation, sets, reports));
 }

@@ -19,6 +19,10 @@ export interface Rotation extends Account {
   readonly profile: string;
   /** The names of the database's StatefulSets, starting with the StatefulSet that the user named in the command. */
   readonly sets: readonly string[];
+  /**
+   * Present if failover managers keep the password too. It names their StatefulSets, and is empty if they are sidecars.
+   */
+  readonly monitors?: readonly string[] | undefined;
   /** The other keys of the user's Secret whose values contain the password as part of a URL. */
   readonly urls: readonly string[];
   /** The hosts by which a URL leads to the database. They are not stored, but found again by each run. */
@@ -34,6 +38,7 @@ export interface Rotation extends Account {
   readonly published?: { readonly at: string; readonly pods: readonly string[] } | undefined;
 }
 
+export const allSetsOf = ({ sets, monitors = [] }: Rotation): readonly string[] => [...sets, ...monitors];
 export const secretsOf = ({ options: { namespace } }: Run) => ({ ...SECRETS, namespace });
 export const recordName = ({ name }: SecretKey): string => `perdure-rotate-${name}`;
 export const encoded = (text: string): string => Buffer.from(text).toString('base64');

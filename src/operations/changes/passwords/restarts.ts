@@ -87,10 +87,13 @@ export async function planRestarts(
   views: readonly View[],
   hasBegun: boolean,
 ): Promise<Work> {
-  const leads = ({ snapshot }: View): number =>
-    Number(snapshot.facts.members.some(({ name }) => leadersOf(snapshot).includes(name)));
+  // Monitors restart last, because a leader that has not restarted asks them for a switchover with the old password.
+  const rank = ({ snapshot }: View): number =>
+    rotation.monitors?.includes(snapshot.facts.name)
+      ? 2
+      : Number(snapshot.facts.members.some(({ name }) => leadersOf(snapshot).includes(name)));
   const parts: Work[] = [];
-  for (const view of views.toSorted((a, b) => leads(a) - leads(b)))
+  for (const view of views.toSorted((a, b) => rank(a) - rank(b)))
     parts.push(await planSet(run, rotation, view, hasBegun));
   return inSequence(...parts);
 }

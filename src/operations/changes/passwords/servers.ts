@@ -32,7 +32,7 @@ done`;
 export class ServerError extends OperationError {}
 
 export interface Server extends Peer {
-  call(verb: 'inspect' | 'add' | 'follow' | 'revoke'): Promise<string>;
+  call(verb: 'inspect' | 'add' | 'follow' | 'persist' | 'revoke'): Promise<string>;
   /** Lists the container's variables and files that lack the new password, one per line. */
   outdatedAmong(holders: readonly string[]): Promise<string>;
   /** Reads the container's variables and files. */

@@ -2,6 +2,7 @@
 import { rfc3339 } from '../../../base/time.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { ENGINES } from '../../accounts/engines.ts';
+import { whyNotFollowing } from '../../accounts/monitor-reports.ts';
 import { ACCEPTS, acceptsNew, parseReport } from '../../accounts/reports.ts';
 import { holdersOf, keyText, readSources, valuesIn } from '../../accounts/sources.ts';
 import { OperationError } from '../../base/context.ts';
@@ -9,8 +10,18 @@ import type { Run } from '../change.ts';
 import { whyNotBack } from '../gate/judge.ts';
 import type { View } from '../gate/view.ts';
 import { waitUntil } from '../wait.ts';
+import { inspectMonitors, type Monitor } from './monitors.ts';
 import { whyExpired } from './obstacles.ts';
-import { deleteRecord, encoded, passwordIn, type Rotation, readSecret, secretsOf, updateRecord } from './record.ts';
+import {
+  allSetsOf,
+  deleteRecord,
+  encoded,
+  passwordIn,
+  type Rotation,
+  readSecret,
+  secretsOf,
+  updateRecord,
+} from './record.ts';
 import { type Inspected, inspect, leaderHasChanged, ServerError, serversOf, viewsOf } from './servers.ts';
 import { rewrittenUrls } from './urls.ts';
 
@@ -34,6 +45,38 @@ async function untilAll(
   return servers;
 }
 
+/** Waits until all monitors answer, and `obstacle` finds nothing in any of them. */
+async function untilMonitors(
+  run: Run,
+  rotation: Rotation,
+  what: string,
+  obstacle: (monitor: Monitor, servers: readonly Inspected[]) => string | undefined = () => undefined,
+): Promise<readonly Monitor[]> {
+  let monitors: readonly Monitor[] = [];
+  if (rotation.monitors === undefined) return monitors;
+  const check = async (): Promise<string | null> => {
+    monitors = await inspectMonitors(run, rotation);
+    const servers = await inspect(run, rotation);
+    return monitors.flatMap((each) => obstacle(each, servers) ?? [])[0] ?? null;
+  };
+  await waitUntil(run, `every Sentinel ${what}`, () => check().catch(asObstacle));
+  return monitors;
+}
+
+const unlessAccepting =
+  (...wanted: readonly Monitor['accepts'][]) =>
+  ({ name, accepts }: Monitor): string | undefined =>
+    accepts === undefined || wanted.includes(accepts) ? undefined : `${name} ${ACCEPTS[accepts]}`;
+
+/** Monitors log in to each other, so all of them accept the new password before any uses it. */
+async function moveMonitors(run: Run, rotation: Rotation): Promise<void> {
+  for (const { accepts, call } of await untilMonitors(run, rotation, 'answers'))
+    if (accepts === 'old') await call('add');
+  for (const { call } of await untilMonitors(run, rotation, 'accepts the new password', unlessAccepting('new', 'both')))
+    await call('follow');
+  await untilMonitors(run, rotation, 'logs in with the new password', whyNotFollowing);
+}
+
 export const whyNotHealthy = (views: readonly View[]): string | undefined =>
   views.flatMap(({ snapshot }) => snapshot.facts.members.flatMap((each) => whyNotBack(each, snapshot) ?? []))[0]
     ?.message;
@@ -54,8 +97,11 @@ async function addOnLeaders(run: Run, rotation: Rotation): Promise<void> {
 
 export async function addPassword(run: Run, rotation: Rotation): Promise<void> {
   await addOnLeaders(run, rotation);
-  for (const server of await untilAll(run, rotation, 'accepts the new password', acceptsNew))
+  for (const server of await untilAll(run, rotation, 'accepts the new password', acceptsNew)) {
     if (server.follows) await server.call('follow');
+    if (rotation.monitors !== undefined) await server.call('persist');
+  }
+  await moveMonitors(run, rotation);
 }
 
 /** @throws OperationError unless the user's Secret has one of these passwords */
@@ -92,7 +138,7 @@ export async function publish(run: Run, rotation: Rotation): Promise<void> {
   // forgotten the new password. Add it again.
   if (ENGINES.get(rotation.profile)?.overlap === 'until-restart') await addPassword(run, rotation);
   else await untilAll(run, rotation, 'accepts the new password', acceptsNew);
-  const members = (await viewsOf(run, rotation.sets)).flatMap(({ snapshot }) => snapshot.facts.members);
+  const members = (await viewsOf(run, allSetsOf(rotation))).flatMap(({ snapshot }) => snapshot.facts.members);
   const pods = members.flatMap(({ pod }) => pod?.metadata.uid ?? []);
   await updateRecord(run, { ...rotation, published: { at: rfc3339(run.context.clock.now()), pods } });
 }
@@ -125,7 +171,7 @@ export async function untilDelivered(run: Run, rotation: Rotation): Promise<void
       const [outdated] = (await outdatedAmong(holders)).split('\n');
       if (outdated) return `${outdated} in ${name} does not have the new password yet`;
     }
-    return whyNotHealthy(await viewsOf(run, rotation.sets, { query: true })) ?? null;
+    return whyNotHealthy(await viewsOf(run, allSetsOf(rotation), { query: true })) ?? null;
   };
   await waitUntil(run, 'every member uses the new password', () => obstacle().catch(asObstacle));
 }
@@ -140,7 +186,21 @@ export async function revokeOld(run: Run, rotation: Rotation): Promise<void> {
   }
 }
 
+/** Removes the old password from the servers and monitors that have loaded it from a file that they rewrote. */
+export async function revokeStored(run: Run, rotation: Rotation): Promise<void> {
+  await addPassword(run, rotation);
+  await expectInSecret(run, rotation, rotation.new);
+  for (const { call } of await untilAll(run, rotation, 'accepts the new password', acceptsNew)) await call('revoke');
+  for (const { call } of await untilMonitors(run, rotation, 'answers')) await call('revoke');
+}
+
 export async function verify(run: Run, rotation: Rotation): Promise<void> {
+  await untilMonitors(
+    run,
+    rotation,
+    'works with the new password alone',
+    (monitor, servers) => unlessAccepting('new')(monitor) ?? whyNotFollowing(monitor, servers),
+  );
   await untilAll(run, rotation, ACCEPTS.new, ({ accepts }) => accepts === 'new');
   await expectInSecret(run, rotation, rotation.new);
   await run.journal.save({ phase: 'committed' });

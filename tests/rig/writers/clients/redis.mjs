@@ -1,14 +1,15 @@
 // A write counts as soon as the master acknowledges it, without WAIT. That is the stricter test: a failover may lose such a write.
 import Redis from 'ioredis';
 
-const { CLUSTER, HOST, SENTINELS, PEM, PASSWORD: password } = process.env;
+const { CLUSTER, HOST, SENTINELS, PEM, LOGIN: username, PASSWORD: password } = process.env;
 // PEM has a key and its self-signed certificate, which names no host.
 const tls = PEM && { key: PEM, cert: PEM, ca: PEM, checkServerIdentity() {} };
-const options = { password, tls, commandTimeout: 5000, connectTimeout: 2000 };
+const options = { username, password, tls, commandTimeout: 5000, connectTimeout: 2000 };
 const sentinels = SENTINELS?.split(',').map((host) => ({ host, port: 26379 }));
 const bySentinel = {
   name: 'main',
   sentinels,
+  sentinelUsername: username,
   sentinelPassword: password,
   sentinelCommandTimeout: 3000,
   sentinelTLS: tls,

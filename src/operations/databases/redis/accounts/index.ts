@@ -1,5 +1,9 @@
+import { commandLine } from '../../../base/facts/settings.ts';
 import { type AccountDriver, scriptsOf } from '../../account-driver.ts';
 import { LOGIN } from '../login.ts';
+import { redisSentinel, runsSentinel } from '../sentinel/profile.ts';
+import COMMON from './common.sh?raw' with { type: 'text' };
+import SENTINEL from './sentinel.sh?raw' with { type: 'text' };
 import VERBS from './verbs.sh?raw' with { type: 'text' };
 
 export const redisAccounts: AccountDriver = {
@@ -10,10 +14,18 @@ export const redisAccounts: AccountDriver = {
     defaultUser: 'default',
     mayAdminister: true,
   })),
-  scripts: scriptsOf(LOGIN, VERBS),
+  scripts: scriptsOf(LOGIN, COMMON, VERBS),
   overlap: 'until-restart',
-  whyKeepsPassword: ({ name, ports }) =>
-    ports?.some(({ containerPort }) => containerPort === 26379)
-      ? `container ${name} runs Sentinel, which keeps the password in its own configuration`
-      : undefined,
+  monitors: {
+    profile: redisSentinel,
+    runsIn: (container) =>
+      !/exporter/.test(container.image ?? '') &&
+      (runsSentinel(container) || /-sentinel\b/.test(commandLine(container))),
+    scripts: scriptsOf(LOGIN, COMMON, SENTINEL),
+    // Sentinel writes the password to its configuration file without quotes, and could then not start.
+    whyBadPassword: (password) =>
+      /^[!-~]+$/.test(password) && !/["'\\]/.test(password)
+        ? undefined
+        : 'with Sentinel, the new password must be ASCII, without spaces, quotes or backslashes',
+  },
 };

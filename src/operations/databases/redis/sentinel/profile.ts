@@ -82,7 +82,7 @@ const afterStart: Action = async (session, task) => (task.id === undefined ? { d
 
 const RUNS_SENTINEL = /(redis|valkey)-(sentinel\s+["']?[/$]|server\s[^\n;]*--sentinel\b)/;
 
-const runsSentinel = (container: Container): boolean =>
+export const runsSentinel = (container: Container): boolean =>
   imageName(container.image).name.endsWith('-sentinel') ||
   RUNS_SENTINEL.test(commandLine(container)) ||
   container.ports?.map(({ containerPort }) => containerPort).join() === '26379';
