@@ -113,7 +113,7 @@ export function registerChanges(program: Command): void {
   ).action(recreate);
   restarting(
     withInCluster(program.command('rebuild'))
-      .description('give a replica an empty volume, and let it sync from the leader')
+      .description('give a replica a new volume, and copy the data from the leader')
       .argument('<pod>', 'pod/NAME')
       .option(
         '--claim <templates>',

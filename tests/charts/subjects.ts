@@ -103,7 +103,6 @@ export const SUBJECTS: Readonly<Record<string, Subject>> = {
     values: { architecture: 'replication', 'sentinel.enabled': 'true', 'sentinel.masterName': 'main' },
     env: (PASSWORD) => ({ SENTINELS: [0, 1, 2].map((n) => `db-redis-${n}.db-redis-headless`).join(), PASSWORD }),
     role: 'redis-cli role | head -n 1',
-    noRotation: /Sentinel/i,
   },
   // The default tags are the newest, so an upgrade to another series has to start from an older one.
   'old-postgres': {

@@ -22,9 +22,11 @@ const SCRATCH = { name: LOADER, mountPath: `/${LOADER}` };
 const LOADER_LABEL = 'perdure.dev/loader';
 const WAIT = `trap "exit 1" TERM; until [ -e ${LOADED_FILE} ]; do sleep 1 & wait $!; done`;
 
-type Loading = Pick<DatabaseTarget, 'set' | 'profile' | 'storage'>;
+type Loading = Pick<DatabaseTarget, 'set' | 'profile'> & {
+  readonly storage: Pick<Target['storage'], 'writable' | 'dataPaths' | 'loadsInMember' | 'laterMember'>;
+};
 
-export const loaderPodName = ({ set, storage }: Pick<Target, 'set' | 'storage'>): string =>
+export const loaderPodName = ({ set, storage }: Pick<Loading, 'set' | 'storage'>): string =>
   storage.loadsInMember ? firstMember(set) : `${storage.laterMember ?? set.metadata.name}-restore`;
 
 /** The `pod-template-hash` of a restored Deployment's first ReplicaSet. */

@@ -3,7 +3,6 @@
 import { PODS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { LOADER, loaderPod, loaderState } from '../../backup/restore/loader.ts';
-import type { Storage } from '../../backup/restore/storage.ts';
 import { OperationError } from '../../base/context.ts';
 import { claimNames } from '../../base/facts/pod-facts.ts';
 import type { Member as Replica } from '../../base/facts/set-facts.ts';
@@ -77,14 +76,9 @@ export function seedLoaderPod(loading: Loading, { runsInits = false, lendsShell 
   const { profile, member, templates, id, paths } = loading;
   const set = confined(loading, runsInits);
   const writable = volumesOf(set, member.name).flatMap((each) => (kindOf(set, each) === 'api' ? [] : each.name));
-  const storage = { writable, dataPaths: paths, loadsInMember: false, laterMember: member.name } as unknown as Storage;
+  const storage = { writable, dataPaths: paths, loadsInMember: false, laterMember: member.name };
   const node = member.pod?.spec.nodeName;
-  const pod = placedLike(
-    loaderPod({ set, profile, storage } as Parameters<typeof loaderPod>[0], undefined, lendsShell),
-    set,
-    member.name,
-    node,
-  );
+  const pod = placedLike(loaderPod({ set, profile, storage }, undefined, lendsShell), set, member.name, node);
   const volumes = pod.spec.volumes.map((volume: { readonly name: string }) =>
     templates.includes(volume.name)
       ? { name: volume.name, persistentVolumeClaim: { claimName: parkedName(`${volume.name}-${member.name}`, id) } }

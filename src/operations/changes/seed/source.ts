@@ -110,9 +110,7 @@ export async function findSource(
     !answers && `${name} does not answer, so it loses the settings that it had persisted on its volume`,
     report?.link?.known && report.link.value.delayed && `${name} loses its replication delay. Set it again afterwards`,
     `${name} gets the accounts of ${leaderName}, and loses any that only it has`,
-    ...survey.missing
-      .filter((each) => !each.name.includes('SET PERSIST'))
-      .map((each) => `the dump does not have ${each.name}: ${each.reason}`),
+    ...survey.missing.map((each) => `the dump does not have ${each.name}: ${each.reason}`),
   ].flatMap((risk) => risk || []);
   const format = reportOf(leaderName, snapshot)?.format ?? '';
   return {

@@ -30,10 +30,13 @@ const BEFORE_LOAD = `case $version in *" Ver $format"[!0-9]*) ;; *)
 esac
 binlog=''`;
 
+/** save.sh checks the tables that have no snapshot, and a replica keeps its own persisted settings. */
+const PRINT_SURVEY = `printf '%s\\n' "$found" | sed '/^inconsistent/d; /^missing.settings of SET PERSIST/d'`;
+
 const PRINT_POSITION = `sed -n "s/^perdure-position$tab/position$tab/p" "$results"`;
 
 export const seederFor = (flavor: Flavor): Seeder => ({
-  survey: inServer(flavor, [survey, surveyDump, surveyServer]),
+  survey: inServer(flavor, [survey, `found=$(\n${surveyDump}${surveyServer})`, PRINT_SURVEY]),
   readSettings: inServer(flavor, [settings]),
   offerSettings: (address, host) => inServer(flavor, [offer], address, host),
   sourceVariable: /^(MARIADB|MYSQL)_MASTER_HOST$/,
