@@ -50,31 +50,37 @@ async function untilMonitors(
   run: Run,
   rotation: Rotation,
   what: string,
-  obstacle: (monitor: Monitor, servers: readonly Inspected[]) => string | undefined = () => undefined,
+  obstacle: (monitors: readonly Monitor[]) => Promise<string | undefined> | string | undefined = () => undefined,
 ): Promise<readonly Monitor[]> {
   let monitors: readonly Monitor[] = [];
   if (rotation.monitors === undefined) return monitors;
   const check = async (): Promise<string | null> => {
     monitors = await inspectMonitors(run, rotation);
-    const servers = await inspect(run, rotation);
-    return monitors.flatMap((each) => obstacle(each, servers) ?? [])[0] ?? null;
+    return (await obstacle(monitors)) ?? null;
   };
   await waitUntil(run, `every Sentinel ${what}`, () => check().catch(asObstacle));
   return monitors;
 }
 
-const unlessAccepting =
-  (...wanted: readonly Monitor['accepts'][]) =>
-  ({ name, accepts }: Monitor): string | undefined =>
-    accepts === undefined || wanted.includes(accepts) ? undefined : `${name} ${ACCEPTS[accepts]}`;
+function whyNotAccepting(monitors: readonly Monitor[], ...wanted: readonly Monitor['accepts'][]): string | undefined {
+  const other = monitors.find(({ accepts }) => accepts !== undefined && !wanted.includes(accepts));
+  return other && `${other.name} ${ACCEPTS[other.accepts!]}`;
+}
+
+async function whyNotLoggedIn(run: Run, rotation: Rotation, monitors: readonly Monitor[]): Promise<string | undefined> {
+  const servers = await inspect(run, rotation);
+  return monitors.flatMap((each) => whyNotFollowing(each, servers) ?? [])[0];
+}
 
 /** Monitors log in to each other, so all of them accept the new password before any uses it. */
 async function moveMonitors(run: Run, rotation: Rotation): Promise<void> {
-  for (const { accepts, call } of await untilMonitors(run, rotation, 'answers'))
-    if (accepts === 'old') await call('add');
-  for (const { call } of await untilMonitors(run, rotation, 'accepts the new password', unlessAccepting('new', 'both')))
-    await call('follow');
-  await untilMonitors(run, rotation, 'logs in with the new password', whyNotFollowing);
+  let monitors = await untilMonitors(run, rotation, 'answers');
+  for (const { accepts, call } of monitors) if (accepts === 'old') await call('add');
+  const whyNotAll = (found: readonly Monitor[]) => whyNotAccepting(found, 'new', 'both');
+  if (whyNotAll(monitors) !== undefined)
+    monitors = await untilMonitors(run, rotation, 'accepts the new password', whyNotAll);
+  for (const { call } of monitors) await call('follow');
+  await untilMonitors(run, rotation, 'logs in with the new password', (found) => whyNotLoggedIn(run, rotation, found));
 }
 
 export const whyNotHealthy = (views: readonly View[]): string | undefined =>
@@ -199,7 +205,7 @@ export async function verify(run: Run, rotation: Rotation): Promise<void> {
     run,
     rotation,
     'works with the new password alone',
-    (monitor, servers) => unlessAccepting('new')(monitor) ?? whyNotFollowing(monitor, servers),
+    (found) => whyNotAccepting(found, 'new') ?? whyNotLoggedIn(run, rotation, found),
   );
   await untilAll(run, rotation, ACCEPTS.new, ({ accepts }) => accepts === 'new');
   await expectInSecret(run, rotation, rotation.new);
