@@ -15,7 +15,7 @@ type Choice =
  */
 const HAS_MORE = MANAGED.flatMap(({ aheadReasons = [] }) => aheadReasons);
 
-const hasMore = ({ healthy }: MemberFacts): boolean => HAS_MORE.includes(healthy?.why?.reason ?? '');
+export const hasMore = ({ healthy }: MemberFacts): boolean => HAS_MORE.includes(healthy?.why?.reason ?? '');
 const firstLine = (text: string): string => text.trim().split('\n')[0] ?? '';
 const stateOf = ({ name, role, silent }: MemberFacts): string =>
   role === null ? `${name}: ${firstLine(silent ?? 'it reports no role')}` : `${name} is a ${role}`;

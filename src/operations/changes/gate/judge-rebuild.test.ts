@@ -1,9 +1,12 @@
 import { expect, it } from 'vitest';
 import { unknown } from '../../base/fact.ts';
+import { unless } from '../../base/member-facts.ts';
+import { mysql } from '../../databases/mysql/reasons.ts';
 import { KINDS, snapshotOf } from '../../policy/testing/scene.ts';
 import { judgeRebuild } from './judge-rebuild.ts';
 
 const CUT = { link: { receiving: false } };
+const ERRANT = mysql.MysqlErrantTransactions({ count: 1, gtids: 'a:1', source: 'web-0' });
 const CRASHED = { silent: 'the pod is not running' };
 
 function outcome(scene, evidence, ordinal = 2) {
@@ -26,6 +29,7 @@ it.each([
     'RebuildDiscards',
     'yes',
   ],
+  ['a follower with errant transactions', { reports: { 2: { healthy: unless(ERRANT) } } }, 'RebuildDiscards', 'yes'],
   ['a Ready member that does not answer', { reports: { 2: { silent: 'timeout' } } }, 'RebuildDiscards', 'yes'],
   [
     'a follower of an empty leader',

@@ -13,6 +13,7 @@ import { databaseGate, withoutProfile } from '../../policy/data-gates.ts';
 import { gate, health, oneAtATime, unlessDowntimeAllowed } from '../../policy/reasons.ts';
 import { allMembers } from '../../policy/sets.ts';
 import { leadersOf, type PolicySnapshot, reportOf, whyUnhealthy } from '../../policy/snapshot.ts';
+import { hasMore } from '../../workload/choose-source.ts';
 import { type Judge, judgeRestart, verdictFrom, whyBusy, whyRolesMayRevert } from './judge.ts';
 
 const FORCE = `To rebuild it anyway, pass ${flagFor('replica-data')}; its old volume is kept`;
@@ -65,7 +66,8 @@ function whyUnproven(
   const latestTerm = newestTerm(data.members);
   const outdated =
     term !== null && term < latestTerm ? trouble.MemberTermOutdated({ member: name, term, latestTerm }) : null;
-  const cause = whyDiverged(report, data) ?? whyUnique(report) ?? outdated;
+  const errant = hasMore(report) ? report.healthy?.why : undefined;
+  const cause = whyDiverged(report, data) ?? whyUnique(report) ?? errant ?? outdated;
   if (cause?.reason === 'IdentityDiffers')
     return rebuilding.RebuildDiscards({
       cause: `${cause.message}. If ${leader.name} has started on an empty volume, this is the only copy, so check its data first`,

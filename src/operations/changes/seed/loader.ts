@@ -1,5 +1,6 @@
 // The pod that fills a replica's new volumes while the replica still has its old ones.
 
+import { compareQuantity } from '../../../base/quantity.ts';
 import { PODS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { LOADER, loaderPod, loaderState } from '../../backup/restore/loader.ts';
@@ -22,6 +23,7 @@ import { placedLike, selectorOf } from '../volumes/placement.ts';
 
 const START_MS = 15 * 60_000;
 const QUOTA_MS = 60_000;
+const SERVER_MEMORY = '384Mi';
 
 const FIND_UNWRITABLE = `for path; do
   while [ ! -e "\${path:-/}" ]; do path=\${path%/*}; done
@@ -91,6 +93,19 @@ export function seedLoaderPod(loading: Loading, { runsInits = false, lendsShell 
   return { ...pod, spec: { ...pod.spec, volumes, affinity: { ...pod.spec.affinity, nodeAffinity } } };
 }
 
+/**
+ * The loader with ever smaller limits. It requests little, because the member still has its place on the node. Before
+ * its limit falls below what a temporary server usually needs, exactly that is tried.
+ */
+export function loaderSizes(pod: KubeObject): readonly KubeObject[] {
+  const [loader] = pod.spec.containers;
+  const resources = { ...loader.resources, limits: { ...loader.resources?.limits, memory: SERVER_MEMORY } };
+  const fitted = { ...pod, spec: { ...pod.spec, containers: [{ ...loader, resources }] } };
+  const isAmple = ({ spec }: KubeObject): boolean =>
+    compareQuantity(spec.containers[0].resources.limits.memory ?? SERVER_MEMORY, SERVER_MEMORY) >= 0;
+  return [...bySize(pod).slice(1).filter(isAmple), ...bySize(fitted).slice(1)];
+}
+
 export interface Loader extends Member {
   stop(): Promise<void>;
 }
@@ -108,8 +123,7 @@ export async function startLoader(
   const { context, options } = run;
   const { namespace } = options;
   const { set, profile, paths } = loading;
-  // The member still has its place on the node, so the loader starts with the variant that requests least.
-  const pod = await admittedWithin(context, set, bySize(seedLoaderPod(loading, variant)).slice(1), QUOTA_MS);
+  const pod = await admittedWithin(context, set, loaderSizes(seedLoaderPod(loading, variant)), QUOTA_MS);
   const name = nameOf(pod);
   const stop = () => removeHelper(run, namespace, name);
   await create(run, { ...PODS, namespace }, pod, { patienceMs: QUOTA_MS });

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { mariadb } from '../../databases/mariadb/profile.ts';
 import { snapshotOf } from '../../policy/testing/scene.ts';
 import { differingIn } from './compare.ts';
-import { seedLoaderPod } from './loader.ts';
+import { loaderSizes, seedLoaderPod } from './loader.ts';
 import { whileLeading } from './plan.ts';
 import { connectedTo } from './source.ts';
 
@@ -61,4 +61,9 @@ it("provisions the new volume on the member's node if another claim stays there"
     loaderFor(claims).spec.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution;
   expect(required('data')).toBeUndefined();
   expect(required('data', 'audit').nodeSelectorTerms[0].matchFields[0].values).toEqual(['b']);
+});
+
+it('offers a quota a loader that can run a server, before any smaller one', () => {
+  const limits = loaderSizes(loaderFor(['data'])).map(({ spec }) => spec.containers[0].resources.limits.memory);
+  expect([...new Set(limits)]).toEqual([undefined, '384Mi', '192Mi', '128Mi']);
 });

@@ -28,7 +28,7 @@ import survey from './survey.sh?raw' with { type: 'text' };
 const BEFORE_LOAD = `case $version in *" Ver $format"[!0-9]*) ;; *)
   echo "the replica's image has another release series than the primary's $format. Give both the same image first" >&2; exit 1 ;;
 esac
-binlog=''`;
+binlog='' options="$options --loose-performance-schema=OFF"`;
 
 /** save.sh checks the tables that have no snapshot, and a replica keeps its own persisted settings. */
 const PRINT_SURVEY = `printf '%s\\n' "$found" | sed '/^inconsistent/d; /^missing.settings of SET PERSIST/d'`;
