@@ -27,10 +27,13 @@ const NUMBERS: Readonly<Record<string, string>> = {
  * A row without a relay log makes MySQL start its channel with new relay logs. Without any row, it would not start the
  * channel. Resetting the channel keeps the temporary server from writing its own relay log there as it stops.
  */
-const FORGET_RELAY_LOG = `CREATE TEMPORARY TABLE mysql.perdure_channel SELECT * FROM mysql.slave_master_info;
+const FORGET_RELAY_LOG = `CREATE TEMPORARY TABLE mysql.perdure_source SELECT * FROM mysql.slave_master_info;
+CREATE TEMPORARY TABLE mysql.perdure_relay SELECT * FROM mysql.slave_relay_log_info;
+UPDATE mysql.perdure_relay SET relay_log_name = NULL, relay_log_pos = NULL, master_log_name = NULL, master_log_pos = NULL,
+  sql_delay = NULL, number_of_workers = NULL, id = NULL;
 RESET REPLICA ALL;
-REPLACE INTO mysql.slave_master_info SELECT * FROM mysql.perdure_channel;
-REPLACE INTO mysql.slave_relay_log_info (number_of_lines, channel_name) VALUES (14, '');`;
+REPLACE INTO mysql.slave_master_info SELECT * FROM mysql.perdure_source;
+REPLACE INTO mysql.slave_relay_log_info SELECT * FROM mysql.perdure_relay;`;
 
 const quoted = (text: string): string => `'${text.replace(/['\\]/g, '$&$&')}'`;
 
