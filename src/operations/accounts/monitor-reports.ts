@@ -62,5 +62,5 @@ export function whyNotFollowing(monitor: MonitorReport, servers: readonly Server
   const ours = leaders.filter(({ login }) => login === 'new');
   const unwatched = servers.find(({ monitors }) => !monitors.some((start) => id.startsWith(start)));
   if (ours.length > 0 && unwatched !== undefined) return `${name} is not logged in to ${unwatched.name}`;
-  return ours.every(({ hasQuorum }) => hasQuorum) ? undefined : `${name} reaches too few Sentinels for a failover`;
+  return ours.every(({ hasQuorum }) => hasQuorum) ? undefined : `${name} reaches too few of its peers for a failover`;
 }

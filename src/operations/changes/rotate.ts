@@ -282,7 +282,7 @@ async function plan(run: Run, view: View, options: RotateOptions, earlier: Chang
       : inSequence(
           step(
             'add-password',
-            `add the new password for ${rotation.user} in the database${rotation.monitors ? ' and its Sentinels' : ''}, beside the old one`,
+            `add the new password for ${rotation.user} in the database${rotation.monitors ? ' and in each Sentinel' : ''}, beside the old one`,
             addPassword,
           ),
           step('update-secret', `write the new password to ${key}`, publish),

@@ -18,6 +18,7 @@ import measureLeader from './measure-leader.sh?raw' with { type: 'text' };
 import measureReplica from './measure-replica.sh?raw' with { type: 'text' };
 import offer from './offer.sh?raw' with { type: 'text' };
 import position from './position.sh?raw' with { type: 'text' };
+import relayLog from './relay-log.sh?raw' with { type: 'text' };
 import save from './save.sh?raw' with { type: 'text' };
 import scans from './scans.sh?raw' with { type: 'text' };
 import settings from './settings.sh?raw' with { type: 'text' };
@@ -37,8 +38,8 @@ const PRINT_POSITION = `sed -n "s/^perdure-position$tab/position$tab/p" "$result
 
 export const seederFor = (flavor: Flavor): Seeder => ({
   survey: inServer(flavor, [survey, `found=$(\n${surveyDump}${surveyServer})`, PRINT_SURVEY]),
-  readSettings: inServer(flavor, [settings]),
-  offerSettings: (address, host) => inServer(flavor, [offer], address, host),
+  readSettings: inServer(flavor, [settings, relayLog]),
+  offerSettings: (address, host) => inServer(flavor, [offer, relayLog], address, host),
   sourceVariable: /^(MARIADB|MYSQL)_MASTER_HOST$/,
   save: inServer(flavor, [
     ...[assign('ROWS_SQL', rowsSql), assign('ROWS_SED', rowsSed), header, snapshot, position],

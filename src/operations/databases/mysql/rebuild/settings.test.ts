@@ -17,7 +17,7 @@ const MYSQL = [
 ];
 
 it("copies a channel's login and TLS options, but not its delay", () => {
-  expect(followingInput('mariadb', 'log.000007|500|0-100-9,3-100-2', MARIADB, []).split('\n').slice(2)).toEqual([
+  expect(followingInput('mariadb', 'log.000007|500|0-100-9,3-100-2', MARIADB, []).split('\n').slice(3)).toEqual([
     "SET GLOBAL gtid_slave_pos = '0-100-9,3-100-2';",
     "CHANGE MASTER TO MASTER_HOST = 'db-0.db', MASTER_USER = 'copy', MASTER_PORT = 3307, MASTER_SSL = 1, MASTER_PASSWORD = 'it''s\\\\\ttab', MASTER_USE_GTID = slave_pos;",
     '',
@@ -34,9 +34,10 @@ it('starts MySQL after the GTIDs of the dump, or at its file position', () => {
   const byGtids = followingInput('mysql', `||${UUID}:1-9`, MYSQL, []);
   expect(byGtids).toContain(`SET GLOBAL gtid_purged = '${UUID}:1-9';`);
   expect(byGtids).toContain('GET_SOURCE_PUBLIC_KEY = 1, SOURCE_AUTO_POSITION = 1;');
-  const byFile = followingInput('mysql', 'log.000007|500|', MYSQL, []);
+  const byFile = followingInput('mysql', 'log.000007|500|', MYSQL, [['relay', '/d/r|/d/r.index']]);
+  expect(byFile.split('\n')[1]).toBe('/d/r|/d/r.index');
   expect(byFile).toContain("SOURCE_LOG_FILE = 'log.000007', SOURCE_LOG_POS = 500;");
-  expect(byFile).not.toMatch(/gtid_purged|AUTO_POSITION/);
+  expect(byFile).not.toMatch(/gtid_purged|AUTO_POSITION|RESET/);
 });
 
 it("takes another replica's plugins, but never its persisted settings", () => {

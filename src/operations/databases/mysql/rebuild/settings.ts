@@ -63,8 +63,9 @@ function channelSql(flavor: Flavor, position: string, link: Settings): string {
       columns.get('using_gtid') === 'No' ? `MASTER_USE_GTID = no, ${byFile}` : 'MASTER_USE_GTID = slave_pos';
     return `SET GLOBAL gtid_slave_pos = ${quoted(gtids)};\nCHANGE MASTER TO ${options}, ${start};`;
   }
-  const change = `CHANGE REPLICATION SOURCE TO ${options}, ${file === '' ? 'SOURCE_AUTO_POSITION = 1' : byFile};`;
-  return [...(gtids === '' ? [] : [`SET GLOBAL gtid_purged = ${quoted(gtids)};`]), change, FORGET_RELAY_LOG].join('\n');
+  const change = `CHANGE REPLICATION SOURCE TO ${options}`;
+  if (file !== '') return `${change}, ${byFile};`;
+  return `SET GLOBAL gtid_purged = ${quoted(gtids)};\n${change}, SOURCE_AUTO_POSITION = 1;\n${FORGET_RELAY_LOG}`;
 }
 
 /**
@@ -76,5 +77,9 @@ export function followingInput(flavor: Flavor, position: string, link: Settings,
     .filter(([kind]) => kind === 'plugin')
     .map(([, name = '', library = '']) => `REPLACE INTO mysql.plugin VALUES (${quoted(name)}, ${quoted(library)});`);
   const persisted = columnsOf(own).get('persisted') ?? '';
-  return [persisted, 'SET NAMES utf8mb4;', ...new Set(plugins), channelSql(flavor, position, link), ''].join('\n');
+  // MySQL forgets a file position together with the relay log, so that log must then have the name that the member uses.
+  const relay = position.startsWith('|') ? '' : (columnsOf([...link, ...own]).get('relay') ?? '');
+  return [persisted, relay, 'SET NAMES utf8mb4;', ...new Set(plugins), channelSql(flavor, position, link), ''].join(
+    '\n',
+  );
 }
