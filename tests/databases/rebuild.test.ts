@@ -170,14 +170,10 @@ describe.skipIf(!kubectl || process.getuid() !== 0)('perdure rebuild', { timeout
       for (let write = STRIDE; ; write += STRIDE) {
         const before = await volumes();
         const killed = await rebuild([], write);
-        if (killed.code === 0) return expectRebuilt(before);
+        if (killed.signal === null) return expectRebuilt(before);
         await stage.writable('after the kill');
-        const again = async () => {
-          const { code, stderr } = await rebuild();
-          expect(code === 0 || /is running|in progress/.test(stderr), stderr).toBe(true);
-          return code === 0;
-        };
-        while (!(await again()));
+        const { code, stderr } = await rebuild();
+        expect(code, stderr).toBe(0);
         await stage.witness.findsAll(`on ${replica}`, () => subject.read(stage, replica));
         expect(await sql(stage, replica, DIGEST)).toBe(await sql(stage, primary, DIGEST));
         expect(Object.values(await volumes())).toEqual(expect.arrayContaining(Object.values(before)));
