@@ -8,7 +8,7 @@ import { listed, shortened } from '../../base/text.ts';
 import type { Seeder, Settings } from '../../databases/restart/seeder.ts';
 import { containerFor } from '../../members/index.ts';
 import { responds } from '../../members/verdicts.ts';
-import { allMembers, governedSets } from '../../policy/sets.ts';
+import { allMembers } from '../../policy/sets.ts';
 import { leadersOf, type PolicySnapshot, reportOf } from '../../policy/snapshot.ts';
 import { isWithin, type Survey, surveyOf } from '../../workload/survey.ts';
 import { type Member, memberOf, rowsOf } from '../../workload/transfer/member.ts';
@@ -28,8 +28,8 @@ export interface Source {
   readonly risks: readonly string[];
 }
 
-const setOf = (snapshot: PolicySnapshot, pod: string): StatefulSet =>
-  (governedSets(snapshot).find(({ name }) => name === setNameOf(pod)) ?? snapshot.facts).set;
+const setOf = ({ facts, partners = [] }: PolicySnapshot, pod: string): StatefulSet =>
+  (partners.find((each) => each.facts.name === setNameOf(pod))?.facts ?? facts).set;
 
 export const serverIn = ({ context }: Run, snapshot: PolicySnapshot, pod: string): Member =>
   memberOf(context, setOf(snapshot, pod), snapshot.profile!, pod);
