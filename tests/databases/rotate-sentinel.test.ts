@@ -39,13 +39,20 @@ const sidecars = (edit?: Parameters<typeof editScripts>[1]) => ({
   monitors: pods('redis', 3),
 });
 
+/** Takes only the role from the Sentinels. */
+const FROM_KEPT_FILE = `if [ -s /data/redis.conf ]; then
+  sed -i /^replicaof/d /data/redis.conf
+  [ "$leader" = "$self" ] || echo "replicaof $leader 6379" >> /data/redis.conf
+  exec redis-server /data/redis.conf
+fi`;
+
 const CASES = Object.entries({
   // The servers' files are written at each start, and the Sentinels keep theirs.
   sidecars: sidecars(),
   // The other way round: a server keeps the file that Sentinel makes it rewrite, and a Sentinel starts afresh.
   'rewritten-files': sidecars((script, name) =>
     name === 'redis.sh'
-      ? `[ ! -s /data/redis.conf ] || exec redis-server /data/redis.conf\n${script}`
+      ? script.replace(/^cat >/m, (write) => `${FROM_KEPT_FILE}\n${write}`)
       : script
           .replace('[ -s /data/sentinel.conf ] || ', '')
           .replace(/^requirepass/m, 'sentinel myid $(echo "$self" | sha1sum | cut -c 1-40)\n$&'),
