@@ -1,8 +1,7 @@
 # Five etcd members with a DataPolicy (docs/data-policies.md). On another cluster, install the operator first.
 # There is no TLS or authentication: any client that reaches a member has full access.
 #
-# ETCD_INITIAL_* apply only to a member without data. To scale up after a scale-down: delete the old claim of that ordinal, run
-# `etcdctl member add`, set both variables as it prints them, and scale up by one.
+# Its member list is fixed. For a cluster that can be scaled up, start from scalable.yaml.
 apiVersion: v1
 kind: Service
 metadata:

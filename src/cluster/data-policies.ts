@@ -48,7 +48,14 @@ export async function followDataPolicies(options: DataPoliciesOptions): Promise<
     const transport = memberTransport(http, clock);
     const onFailure = (key: string, error: unknown): void => onError?.('data-policy', key, error);
     const common = { client, informers, clock, transport, onError: onFailure };
-    const policies = new DataPolicies({ ...common, transport: controllerTransport(http, clock), events, logs: http });
+    const policies = new DataPolicies({
+      ...common,
+      transport: controllerTransport(http, clock),
+      events,
+      logs: http,
+      keepClaims: async (left) =>
+        (await import('../operations/custody/left-claims.ts')).claimKeeper({ client: http, clock })(left),
+    });
     end = () => {
       policies.stop();
       http.close();

@@ -165,6 +165,27 @@ spec:
                     allowDataLoss:
                       description: Allow the restart of a leader that would come back without its data, as suits a cache.
                       type: boolean
+                scaleUp:
+                  description: What happens to the pods that a scale-up adds. For etcd, MongoDB, Redis Cluster, Kafka and Cassandra.
+                  type: object
+                  properties:
+                    join:
+                      description: Add them to the membership, one at a time. The claims that a scale-down leaves are kept under other names.
+                      type: boolean
+                    rebalance:
+                      description: Then give them their share of the data. Needs join.
+                      type: boolean
+                    maxMiBPerSecond:
+                      description: How fast data may move between members. Default 50.
+                      type: integer
+                      minimum: 1
+                    selfJoinSeconds:
+                      description: How long a new pod may take to join by itself, before the policy adds it. Default 20.
+                      type: integer
+                      minimum: 0
+                  x-kubernetes-validations:
+                    - rule: "!has(self.rebalance) || !self.rebalance || (has(self.join) && self.join)"
+                      message: rebalance needs join
             status:
               description: What the policy is doing.
               type: object
@@ -509,6 +530,61 @@ spec:
                     state:
                       description: What the profile needs for the next step, or to undo the action.
                       type: string
+                scaleUp:
+                  description: The progress of scale-ups. Present while spec.scaleUp.join is set.
+                  type: object
+                  properties:
+                    members:
+                      description: The standing of each member.
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          name:
+                            description: The name of the pod.
+                            type: string
+                          state:
+                            description: Joining, Balancing (it is still to get its share of the data), Joined, or Away (its claims may hold stale data).
+                            type: string
+                    action:
+                      description: The action in progress. It waits while a member is disrupted.
+                      type: object
+                      properties:
+                        name:
+                          description: setAside, join, cancelJoin, rebalance or cancelRebalance.
+                          type: string
+                        profile:
+                          description: The profile that runs it.
+                          type: string
+                        member:
+                          description: The name of the pod.
+                          type: string
+                        uid:
+                          description: For setAside, the UID of the pod that has the old claims.
+                          type: string
+                        since:
+                          description: When it started.
+                          type: string
+                          format: date-time
+                        done:
+                          description: Whether the database reports the wanted state.
+                          type: boolean
+                        blocked:
+                          description: Whether it cannot advance until something changes.
+                          type: boolean
+                        remaining:
+                          description: How many partitions, shards or slots are left.
+                          type: number
+                        progress:
+                          description: "What is left to do, or why it is blocked: reason, params and message."
+                          type: object
+                          x-kubernetes-preserve-unknown-fields: true
+                        error:
+                          description: Why the last step failed.
+                          type: string
+                        state:
+                          description: What the profile needs for the next step, or to undo the action.
+                          type: string
                 afterRolloutDue:
                   description: Whether the profile's afterRollout is still to run.
                   type: boolean

@@ -2,6 +2,7 @@ import { compareText, isRecord } from '../../base/json.ts';
 import type { KubeObject, ResourceId } from '../../schema/object.ts';
 import type { KnownData } from './member-facts.ts';
 import { type Params, type Reason, reason } from './reason.ts';
+import { type ScaleUpSpec, type ScaleUpStatus, scaleUpSpec } from './scale-up.ts';
 
 export const DATA_POLICIES: ResourceId = { group: 'perdure.dev', version: 'v1alpha1', resource: 'datapolicies' };
 
@@ -91,6 +92,7 @@ export interface PolicySpec {
   readonly allowDowntime: boolean;
   /** If true, a leader may be restarted even if it would come back without its data. This suits a cache. */
   readonly allowDataLoss: boolean;
+  readonly scaleUp?: ScaleUpSpec | undefined;
 }
 
 /** Permission to disrupt one member. A StatefulSet has one permit, and it is stored before the disruption starts. */
@@ -117,13 +119,13 @@ export interface Permit {
 /**
  * A long-running action. The action is stored before its first step, and no other member is disrupted while it exists.
  */
-export interface ActionStatus {
-  readonly name: ActionName;
+export interface ActionStatus<Name extends string = ActionName> {
+  readonly name: Name;
   /** The profile that runs the action. */
   readonly profile: string;
   /** Absent for `afterRollout`. */
   readonly member?: string;
-  /** For `beforeStop`: the UID of the pod that is being prepared. */
+  /** For `beforeStop` and `setAside`: the UID of the pod that is to stop. */
   readonly uid?: string;
   /** The member's ID in the database. */
   readonly id?: string;
@@ -300,6 +302,7 @@ export interface PolicyStatus extends StoredReason {
   readonly history?: readonly KnownData[];
   readonly locations?: readonly DataLocation[];
   readonly action?: ActionStatus;
+  readonly scaleUp?: ScaleUpStatus;
   /** The profile's `afterRollout` is still to run. */
   readonly afterRolloutDue?: boolean;
   /** The profile in use, and the unit of its lags. */
@@ -378,6 +381,7 @@ export function policySpec(policy: KubeObject | undefined): PolicySpec {
     pauseBeforeLeader: rollout.pauseBeforeLeader === true,
     allowDowntime: rollout.allowDowntime === true,
     allowDataLoss: rollout.allowDataLoss === true,
+    scaleUp: scaleUpSpec(given.scaleUp),
   };
 }
 

@@ -74,6 +74,30 @@ const spec = object('How the StatefulSet is rolled out, drained and scaled down.
     ),
     allowDataLoss: flag('Allow the restart of a leader that would come back without its data, as suits a cache.'),
   }),
+  scaleUp: object(
+    'What happens to the pods that a scale-up adds. For etcd, MongoDB, Redis Cluster, Kafka and Cassandra.',
+    {
+      join: flag(
+        'Add them to the membership, one at a time. The claims that a scale-down leaves are kept under other names.',
+      ),
+      rebalance: flag('Then give them their share of the data. Needs join.'),
+      maxMiBPerSecond: integer('How fast data may move between members. Default 50.', { minimum: 1 }),
+      selfJoinSeconds: integer(
+        'How long a new pod may take to join by itself, before the policy adds it. Default 20.',
+        {
+          minimum: 0,
+        },
+      ),
+    },
+    {
+      'x-kubernetes-validations': [
+        {
+          rule: '!has(self.rebalance) || !self.rebalance || (has(self.join) && self.join)',
+          message: 'rebalance needs join',
+        },
+      ],
+    },
+  ),
 });
 
 const reason = {
@@ -81,6 +105,15 @@ const reason = {
   subject: text('The name of the pod or StatefulSet that the message is about.'),
   params: freeForm('The names and figures in the message.'),
   override: text('The command that overrides the hold once.'),
+};
+
+const lastStep = {
+  done: flag('Whether the database reports the wanted state.'),
+  blocked: flag('Whether it cannot advance until something changes.'),
+  remaining: number('How many partitions, shards or slots are left.'),
+  progress: freeForm('What is left to do, or why it is blocked: reason, params and message.'),
+  error: text('Why the last step failed.'),
+  state: text('What the profile needs for the next step, or to undo the action.'),
 };
 
 const status = observedStatus('What the policy is doing.', {
@@ -191,12 +224,23 @@ const status = observedStatus('What the policy is doing.', {
     id: text("The member's ID in the database."),
     since: time('When it started.'),
     wantedAt: time('For beforeStop, when a rollout or a client last wanted the restart. It is undone a minute later.'),
-    done: flag('Whether the database reports the wanted state.'),
-    blocked: flag('Whether it cannot advance until something changes.'),
-    remaining: number('How many partitions, shards or slots are left.'),
-    progress: freeForm('What is left to do, or why it is blocked: reason, params and message.'),
-    error: text('Why the last step failed.'),
-    state: text('What the profile needs for the next step, or to undo the action.'),
+    ...lastStep,
+  }),
+  scaleUp: object('The progress of scale-ups. Present while spec.scaleUp.join is set.', {
+    members: listOf('The standing of each member.', {
+      name: text('The name of the pod.'),
+      state: text(
+        'Joining, Balancing (it is still to get its share of the data), Joined, or Away (its claims may hold stale data).',
+      ),
+    }),
+    action: object('The action in progress. It waits while a member is disrupted.', {
+      name: text('setAside, join, cancelJoin, rebalance or cancelRebalance.'),
+      profile: text('The profile that runs it.'),
+      member: text('The name of the pod.'),
+      uid: text('For setAside, the UID of the pod that has the old claims.'),
+      since: time('When it started.'),
+      ...lastStep,
+    }),
   }),
   afterRolloutDue: flag("Whether the profile's afterRollout is still to run."),
   profile: text('The profile that the members were last queried with.'),

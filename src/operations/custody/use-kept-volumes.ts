@@ -114,9 +114,7 @@ async function checkUse(
   if (set.isUnused)
     throw new OperationError(`${options.name} belongs to an unfinished restore. Run that restore again`);
   if (set.isOnlyReadable)
-    throw new OperationError(
-      `${options.name} has a database that started empty during a migration. Mount its claims to read it`,
-    );
+    throw new OperationError(`${options.name} cannot return to service: ${set.reason}. Mount its claims to read it`);
   if (set.migration?.own.length === 0)
     throw new OperationError(
       `${options.name} stands for an external server, and has no volumes. See: perdure why -n ${set.namespace}`,

@@ -7,6 +7,7 @@ import type { Reason } from '../base/reason.ts';
 import type { BackupProfile } from './backup-profile.ts';
 import type { ClusterBackup, ShardedBackup } from './cluster-backup.ts';
 import type { Driver, Report, Responses, Session } from './driver.ts';
+import type { ScaleUpDriver } from './scale-up-driver.ts';
 
 export const DATA_PROFILES: ResourceId = { group: 'perdure.dev', version: 'v1alpha1', resource: 'dataprofiles' };
 
@@ -168,6 +169,8 @@ export interface DataProfile {
    */
   readonly shutdown?: { readonly ask: readonly string[]; readonly signal: 'INT' | 'TERM' };
   readonly actions?: Readonly<Partial<Record<ActionName, DeclaredAction>>>;
+  /** Built-in profiles only. */
+  readonly scaleUp?: ScaleUpDriver;
   readonly backup?: BackupProfile;
   /** Built-in profiles only: used instead of `backup` if the user passes `--physical`. */
   readonly physicalBackup?: BackupProfile;

@@ -7,6 +7,7 @@ import { PROFILES } from '../databases/index.ts';
 import { checkedProfile } from './check-profile.ts';
 import { mayStop } from './may-stop.ts';
 import { hasAction, queryDatabase, runStep } from './query.ts';
+import { openSession } from './session.ts';
 import { MemberTimeout } from './transport.ts';
 
 const PASSWORD = 'correct-horse';
@@ -67,6 +68,18 @@ describe.each(PROFILES)('the profile $name', (profile) => {
     expect(Math.max(...sent.map((words) => encodeURIComponent(words.join(' ')).length))).toBeLessThan(60_000);
   });
 
+  it.runIf(profile.scaleUp).each(Object.entries(RESPONSES))(
+    'does not scale up a database that %s',
+    async (_, respond) => {
+      const { counts, join, rebalance } = profile.scaleUp;
+      const session = await openSession(accessWith(respond), 'action');
+      await expect(counts(session, 'web-2')).rejects.toThrow();
+      const task = { member: 'web-2', newMembers: ['web-2'], bytesPerSecond: 1, intervalSeconds: 1 };
+      for (const action of [join, rebalance ?? join])
+        expect((await action(session, task).catch(() => ({}))).done).toBeFalsy();
+    },
+  );
+
   it('can undo each action that it starts', () => {
     if (actions.includes('drain')) expect(actions).toContain('cancelDrain');
     if (profile.verdicts)
@@ -74,7 +87,16 @@ describe.each(PROFILES)('the profile $name', (profile) => {
   });
 
   it.runIf(profile.driver === undefined)('is a valid DataProfile', () => {
-    const { name, matches: _, reports: __, requires: ___, shutdown: ____, saveBeforeStop: _____, ...spec } = profile;
+    const {
+      name,
+      matches: _,
+      reports: __,
+      requires: ___,
+      shutdown: ____,
+      saveBeforeStop: _____,
+      scaleUp: ______,
+      ...spec
+    } = profile;
     const object = { apiVersion: 'perdure.dev/v1alpha1', kind: 'DataProfile', metadata: { name }, spec };
     expect(checkedProfile(JSON.parse(JSON.stringify(object))).name).toBe(name);
   });

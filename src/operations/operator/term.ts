@@ -5,6 +5,7 @@ import type { PodExec } from '../../client/exec.ts';
 import { Informer } from '../../client/informer.ts';
 import { InformerFactory } from '../../client/informer-factory.ts';
 import type { DataPolicy } from '../base/data-policy.ts';
+import { claimKeeper } from '../custody/left-claims.ts';
 import { startGrowth } from '../growth/controller.ts';
 import { withKeptShells } from '../members/kept-shells.ts';
 import { DATA_POLICIES, DataPolicies, type DataPoliciesOptions } from '../policy/index.ts';
@@ -48,7 +49,12 @@ export function startTerm(options: TermOptions): Pick<DataPolicies, 'stop' | 'wr
   void limitHeapGrowth(client);
   const hasMany = (): boolean => informers.informer(DATA_POLICIES).size > FEW_POLICIES;
   const queryTransport = withKeptShells(options.transport, client, clock, hasMany);
-  const policies = new DataPolicies({ ...options, informers, queryTransport });
+  const policies = new DataPolicies({
+    ...options,
+    informers,
+    queryTransport,
+    keepClaims: claimKeeper({ client, clock }),
+  });
   policies.start().catch((error: unknown) => onError('controller', error));
   const schedules = startSchedules({ ...options, informers });
   const stopGrowth = startGrowth({ ...options, informers });

@@ -8,7 +8,7 @@ import type { Pod } from '../base/observed.ts';
 import { hasAction } from '../members/query.ts';
 import { outdatedOf } from './fence.ts';
 import { updateGate } from './gates.ts';
-import { about, progress, type Statement } from './reasons.ts';
+import { type AnyActionName, about, progress, type Statement } from './reasons.ts';
 import { focusOn, isStopped } from './sets.ts';
 import { type PolicySnapshot, reportOf } from './snapshot.ts';
 
@@ -128,8 +128,8 @@ function unprepared(snapshot: PolicySnapshot): ActionStatus | undefined {
 }
 
 export const actionEvent = (
-  why: (params: { operation: ActionName; member?: string }) => Omit<Statement, 'subject'>,
-  { name: operation, member }: ActionStatus,
+  why: (params: { operation: AnyActionName; member?: string }) => Omit<Statement, 'subject'>,
+  { name: operation, member }: ActionStatus<AnyActionName>,
   { facts }: Pick<PolicySnapshot, 'facts'>,
 ): Statement => about(member ?? facts.name, why({ operation, ...(member !== undefined && { member }) }));
 

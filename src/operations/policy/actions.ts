@@ -12,21 +12,22 @@ import { causeOf, responds } from '../members/verdicts.ts';
 import { actionEvent, newAction } from './action-state.ts';
 import { withOverrideWarning } from './data-gates.ts';
 import { type Decision, type DecisionBase, held, holdingWith, overrideCommand } from './decision.ts';
-import { about, gate, progress } from './reasons.ts';
+import { type AnyActionName, about, gate, progress } from './reasons.ts';
 import { allMembers, isStopped } from './sets.ts';
 import { type PolicySnapshot, reportOf, whyUnhealthy } from './snapshot.ts';
 import { isDown, isDrained, leaveGate } from './verdict-gates.ts';
 
 const MAX_STATE_BYTES = 4096;
 
-function describeAction({ name: operation, member, blocked, remaining, progress: cause, error }: ActionStatus): Reason {
+export function describeAction(action: ActionStatus<AnyActionName>): Reason {
+  const { name: operation, member, blocked, remaining, progress: cause, error } = action;
   const details = Object.entries({ member, remaining, cause, error }).filter(([, value]) => value !== undefined);
   const params = { operation, ...Object.fromEntries(details) };
   return blocked === true ? progress.ActionBlocked(params) : progress.ActionRunning(params);
 }
 
 /** Returns the action's new status, given the result of a step or the error that the step threw. */
-export function afterStep(action: ActionStatus, result: Step | Error): ActionStatus {
+export function afterStep<Name extends string>(action: ActionStatus<Name>, result: Step | Error): ActionStatus<Name> {
   const { done: _, blocked: __, remaining: ___, progress: ____, error: _____, ...kept } = action;
   if (result instanceof Error) return { ...kept, error: shortened(result.message, 300) };
   const { done, blocked, remaining, state = action.state } = result;

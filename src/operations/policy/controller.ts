@@ -39,6 +39,8 @@ import { QueryTimes } from './query-times.ts';
 import { PolicyReader, type PolicyTarget, readPolicyOf } from './reader.ts';
 import { about, progress } from './reasons.ts';
 import { RecentLogs } from './recent-logs.ts';
+import { withScaleUpFacts } from './scale-up/facts.ts';
+import type { KeepClaims } from './scale-up/run.ts';
 import { reconcileServices } from './services.ts';
 import { isStopped } from './sets.ts';
 import {
@@ -71,6 +73,8 @@ export interface DataPoliciesOptions extends DatabaseClientOptions {
   readonly logs?: Partial<PodLogs>;
   /** Replaces `transport` for queries, but not for actions. */
   readonly queryTransport?: MemberTransport;
+  /** Default: the claims that a scale-down left cannot be set aside. */
+  readonly keepClaims?: KeepClaims;
   /** Timeline entries are also recorded as events on the StatefulSet, where `kubectl describe` shows them. */
   readonly events: EventRecorders;
   readonly onError?: ((key: string, error: unknown) => void) | undefined;
@@ -321,7 +325,7 @@ export class DataPolicies {
 
   /** Decides, and decides again if the step that it chose depends on further facts. */
   async #decide(found: Observation): Promise<Decision> {
-    const { snapshot } = found;
+    const snapshot = await withScaleUpFacts(this.#options.client, this.#database, found);
     const draft = decide(snapshot);
     if (draft.switchover !== undefined) return decide(await this.#reader.withCordons(snapshot));
     const permit = newPermit(draft, snapshot);

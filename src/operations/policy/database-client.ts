@@ -6,8 +6,10 @@ import type { ActionStatus, DataPolicy } from '../base/data-policy.ts';
 import type { SetFacts } from '../base/facts/set-facts.ts';
 import { unlessForbidden } from '../base/reads.ts';
 import type { Reason } from '../base/reason.ts';
+import type { ScaleUpActionName } from '../base/scale-up.ts';
 import { shortened } from '../base/text.ts';
-import type { Step } from '../databases/driver.ts';
+import type { Session, Step } from '../databases/driver.ts';
+import type { ScaleUpDriver, ScaleUpStep, ScaleUpTask } from '../databases/scale-up-driver.ts';
 import { NOT_RUNNING, UNKNOWN } from '../members/facts.ts';
 import { managerOf, managerProfileOf, whyManagerFails } from '../members/failover-manager.ts';
 import {
@@ -20,7 +22,7 @@ import {
   runStep,
   type SetDataFacts,
 } from '../members/index.ts';
-import { type DatabaseAccess, openSession } from '../members/session.ts';
+import { type DatabaseAccess, openSession, withSession } from '../members/session.ts';
 import type { Switchover } from './decision.ts';
 import type { PolicyTarget, ReaderOptions } from './reader.ts';
 import { PolicyReader, readPolicyOf } from './reader.ts';
@@ -120,6 +122,22 @@ export class DatabaseClient {
 
   requestSwitchover(target: Target, { from, to, id = to, exact }: Switchover): Promise<string | undefined> {
     return this.request(target, 'handOver', from, { leader: from, candidate: to, id }, exact);
+  }
+
+  async #scalingUp<T>(target: Target, work: (driver: ScaleUpDriver, session: Session) => Promise<T>): Promise<T> {
+    const { profile } = target.snapshot;
+    const driver = profile?.scaleUp;
+    if (profile === undefined || driver === undefined) throw new Error('no member has reported its kind of database');
+    return withSession(this.#access(target, profile), 'action', (session) => work(driver, session));
+  }
+
+  /** Whether the database may rely on a member's vote or data. Rejects if that is unknown. */
+  counts(target: Target, member: string): Promise<boolean> {
+    return this.#scalingUp(target, (driver, session) => driver.counts(session, member));
+  }
+
+  scaleUpStep(target: Target, name: Exclude<ScaleUpActionName, 'setAside'>, task: ScaleUpTask): Promise<ScaleUpStep> {
+    return this.#scalingUp(target, async (driver, session) => driver[name]?.(session, task) ?? { done: true });
   }
 
   async step(target: Target, { name, member = '', id, state }: ActionStatus): Promise<Step | Error> {

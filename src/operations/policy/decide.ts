@@ -27,6 +27,8 @@ import { updateGate } from './gates.ts';
 import { checkPermit, type PermitState } from './permit.ts';
 import { about, progress, queued } from './reasons.ts';
 import { scaleDown } from './scale-down.ts';
+import { isUndoingScaleUp, withScaleUp } from './scale-up/decide.ts';
+import { isScaleUpDue } from './scale-up/roster.ts';
 import { governedSets, hasWork, isStopped } from './sets.ts';
 import { getsNewTemplate, isObserved, type ObjectSnapshot, type PolicySnapshot, whyUnavailable } from './snapshot.ts';
 import { pendingSwitchover } from './switchovers.ts';
@@ -39,7 +41,7 @@ export function needsAnswers(snapshot: ObjectSnapshot): boolean {
   if (isStopped(snapshot)) return status.permit !== undefined;
   const isDue = outdatedOf(facts).length + facts.condemned.length > 0 || status.afterRolloutDue === true;
   const isUnderWay = (status.permit ?? status.action ?? status.restart) !== undefined;
-  return isUnderWay || (!spec.paused && !facts.onDelete && isDue);
+  return isUnderWay || isScaleUpDue(snapshot) || (!spec.paused && !facts.onDelete && isDue);
 }
 
 /**
@@ -49,7 +51,9 @@ export function needsAnswers(snapshot: ObjectSnapshot): boolean {
  * Between rollouts, the StatefulSet's partition is kept above all members, so that none is updated. To update a member,
  * the policy lowers the partition to that member.
  */
-export function decide(snapshot: PolicySnapshot): Decision {
+export const decide = (snapshot: PolicySnapshot): Decision => withScaleUp(decideOnMembers(snapshot), snapshot);
+
+function decideOnMembers(snapshot: PolicySnapshot): Decision {
   if (snapshot.override === END_PERMIT) return withoutPermit(snapshot);
   const state = checkPermit(snapshot);
   const { overrideUsed, events, ...ongoing } = checkAction(snapshot, state.permit);
@@ -85,8 +89,9 @@ function withoutPermit(snapshot: PolicySnapshot): Decision {
   const isPending = governedSets(snapshot).some(({ members, condemned }) =>
     [...members.map(({ pod }) => pod), ...condemned].some((pod) => pod?.metadata.uid === permit?.uid),
   );
-  if (permit === undefined || isPending) return { ...decide({ ...snapshot, override: undefined }), overrideUsed: true };
-  const decision = decide({ ...snapshot, status, override: undefined });
+  if (permit === undefined || isPending)
+    return { ...decideOnMembers({ ...snapshot, override: undefined }), overrideUsed: true };
+  const decision = decideOnMembers({ ...snapshot, status, override: undefined });
   const { member } = permit;
   return {
     ...decision,
@@ -147,6 +152,9 @@ function nextStep(snapshot: PolicySnapshot, state: PermitState, idle: DecisionBa
   const switchover = pendingSwitchover(snapshot);
   if (switchover !== undefined && permit === undefined && snapshot.override === undefined && hasWork(facts))
     return { ...busy, phase: 'Updating', why: switchoverRequested(switchover) };
+  const isFree = permit === undefined && idle.action?.member === undefined;
+  if (isFree && facts.condemned.length > 0 && isUndoingScaleUp(snapshot))
+    return { ...busy, phase: 'Updating', why: ofSet(progress.QueryingMembers({})) };
   const scaling = forget(snapshot, busy) ?? scaleDown(snapshot, state, busy);
   if (scaling !== null) return scaling;
   const outdated = outdatedOf(facts);

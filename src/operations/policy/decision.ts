@@ -5,6 +5,7 @@ import { isReady } from '../base/facts/pod-facts.ts';
 import type { SetFacts } from '../base/facts/set-facts.ts';
 import type { Pod } from '../base/observed.ts';
 import type { Reason } from '../base/reason.ts';
+import type { ScaleUpStatus } from '../base/scale-up.ts';
 import { withOverrideWarning } from './data-gates.ts';
 import { type Action, about, holding, progress, type Statement } from './reasons.ts';
 import type { PolicySnapshot } from './snapshot.ts';
@@ -22,6 +23,10 @@ export interface Decision {
   readonly step?: boolean;
   /** Whether the profile's `afterRollout` action still has to run. Undefined keeps the stored value. */
   readonly afterRolloutDue?: boolean;
+  /** Undefined keeps the stored value, and null removes it. */
+  readonly scaleUp?: ScaleUpStatus | null;
+  /** Run the next step of the scale-up's action. */
+  readonly scaleUpStep?: boolean;
   /** New timeline entries. */
   readonly events: readonly Statement[];
   /** The partition to write to the StatefulSet. */

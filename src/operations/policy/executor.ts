@@ -3,7 +3,6 @@ import type { EventRecorder } from '../../client/events.ts';
 import { PODS } from '../../client/resources.ts';
 import { type ActionStatus, POLICY_ANNOTATION, type PolicyStatus } from '../base/data-policy.ts';
 import type { SetFacts } from '../base/facts/set-facts.ts';
-import { afterStep } from './actions.ts';
 import { DatabaseClient, type DatabaseClientOptions } from './database-client.ts';
 import { type Decision, newPermit, type Switchover, switchoverFailed } from './decision.ts';
 import { beginRestart, followRestart, withRestart } from './leader-restart.ts';
@@ -11,6 +10,7 @@ import { ownsPartitionField, recordedPartition, writePartition } from './partiti
 import { objectOf, PolicyReader, type PolicyTarget } from './reader.ts';
 import { about, progress, type Statement } from './reasons.ts';
 import { ROLE_LABEL, roleChanges } from './roles.ts';
+import { type KeepClaims, runScaleUpStep } from './scale-up/run.ts';
 import { governedSets, waitingPartition } from './sets.ts';
 import { isObserved, leadersOf, type PolicySnapshot } from './snapshot.ts';
 import { storeAction, storeDecision, storeEvent } from './store.ts';
@@ -25,6 +25,7 @@ interface ExecutorOptions extends DatabaseClientOptions {
   readonly recorder: EventRecorder;
   readonly observe: (target: PolicyTarget) => Promise<Observation>;
   readonly isStopped: () => boolean;
+  readonly keepClaims?: KeepClaims | undefined;
 }
 
 /** Stores a decision and carries it out. */
@@ -75,6 +76,7 @@ export class Executor {
       if (error !== undefined) await this.#warn(found, about(member, progress.ForgetFailed({ member, by, error })));
     }
     if (step === true && action !== undefined) await this.#step(found, action);
+    if (decision.scaleUpStep === true) await this.#scaleUpStep(found, next);
     if (switchover !== undefined) await this.#switchOver(found, switchover);
   }
 
@@ -130,7 +132,15 @@ export class Executor {
   async #step(found: Observation, action: ActionStatus): Promise<void> {
     if (this.#options.isStopped()) return;
     const result = await this.#database.step(found, action);
-    await storeAction(this.#options.client, found.policy, action, (stored) => afterStep(stored, result));
+    await storeAction(this.#options.client, found.policy, action, result);
+  }
+
+  async #scaleUpStep(found: Observation, status: PolicyStatus): Promise<void> {
+    const action = status.scaleUp?.action;
+    if (action === undefined || this.#options.isStopped()) return;
+    const target = { ...found, snapshot: { ...found.snapshot, status } };
+    const result = await runScaleUpStep({ ...this.#options, database: this.#database }, target, action);
+    await storeAction(this.#options.client, found.policy, action, result);
   }
 
   #warn({ set, policy }: PolicyTarget, event: Statement): Promise<void> {

@@ -2,6 +2,7 @@
 
 import type { ActionName } from '../base/data-policy.ts';
 import { type Reason, reason, reasons } from '../base/reason.ts';
+import type { ScaleUpActionName } from '../base/scale-up.ts';
 import { counted, listed } from '../base/text.ts';
 import { HOW_TO_QUERY } from '../members/reasons.ts';
 
@@ -19,6 +20,8 @@ export const about = (subject: string, why: Reason, override?: string): Statemen
   ...(override === undefined ? {} : { override }),
 });
 
+export type AnyActionName = ActionName | ScaleUpActionName;
+
 type None = Record<string, never>;
 type Member = { member: string };
 type Revision = { revision: string };
@@ -26,16 +29,21 @@ type Switchover = { from: string; to: string };
 type Formats = { members: readonly string[]; format: string; image: string };
 type Restart = { hasFollowers: boolean };
 type LeaderChange = Switchover & { term?: number; shard?: string };
-type OfAction = { operation: ActionName; member?: string };
+type OfAction = { operation: AnyActionName; member?: string };
 type Advance = OfAction & { remaining?: number; cause?: { message: string }; error?: string };
 
-const ACTIVITIES: Readonly<Record<ActionName, (member: string) => string>> = {
+const ACTIVITIES: Readonly<Record<AnyActionName, (member: string) => string>> = {
   beforeStop: (member) => `preparing ${member} for a restart`,
   afterStart: (member) => `returning ${member} to service`,
   drain: (member) => `moving data off ${member}`,
   cancelDrain: (member) => `undoing the removal of ${member}`,
   afterLeave: (member) => `cleaning up after ${member}`,
   afterRollout: () => 'running the steps that follow a rollout',
+  setAside: (member) => `setting aside the claims that ${member} left`,
+  join: (member) => `adding ${member} to the database`,
+  cancelJoin: (member) => `undoing the addition of ${member}`,
+  rebalance: () => 'rebalancing the data',
+  cancelRebalance: () => 'stopping the rebalancing',
 };
 const activity = ({ operation, member = '' }: OfAction): string => ACTIVITIES[operation](member);
 const inShard = ({ shard }: LeaderChange): string => (shard === undefined ? '' : ` of shard ${shard}`);
@@ -184,6 +192,16 @@ export const progress = reasons({
     `${p.member} is gone; waiting for ${p.by} to rediscover the remaining members`,
   ForgetFailed: (p: Member & { by: string; error: string }) => `${p.by} could not forget ${p.member}: ${p.error}`,
   ForgetOverridden: (p: Member) => `removed ${p.member} by override; the other members may still count it`,
+  AwaitingSelfJoin: (p: Member & { selfJoinMs: number }) =>
+    `${p.member} gets ${p.selfJoinMs / 1000} s to join by itself`,
+  MembershipUnknown: (p: Member & { error?: string }) =>
+    `${p.member} may have stale claims, but whether the database still relies on them is unknown${detail(p.error)}`,
+  ClaimNotCreatedForPod: (p: Member) =>
+    `a claim of ${p.member} is older than its pod, and the StatefulSet did not create it. Joining may erase its data. Override only if it is empty, or was seeded for this member`,
+  ClaimsNotSetAside: (p: Member & { error: string }) =>
+    `${p.error}. Or delete the claims of ${p.member} yourself, once you no longer need their data`,
+  JoinSettingsDenied: (p: { name: string }) =>
+    `the operator may not write ConfigMap ${p.name}. Install it with the value scaleUp.settings`,
   SwitchoverRequested: (p: Switchover) => `requested a switchover from ${p.from} to ${p.to}`,
   SwitchoverFailed: (p: Switchover & { error?: string }) =>
     `the switchover from ${p.from} to ${p.to} failed${detail(p.error)}`,
@@ -244,6 +262,8 @@ export const overrideDeletesData = (member: string, why: Reason): Reason =>
     { overrideDeletesData: true },
     `${why.message}. An override permanently deletes the data of ${member}`,
   );
+
+export const scalingUp = (why: Reason): Reason => inContext(why, {}, `waiting to scale up: ${why.message}`);
 
 export const oneAtATime = (why: Reason): Reason =>
   inContext(why, {}, `only one member may be disrupted at a time, and ${why.message}`);

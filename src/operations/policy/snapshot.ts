@@ -8,6 +8,7 @@ import type { DataProfile } from '../databases/profile.ts';
 import { whyNotHealthy } from '../members/health.ts';
 import { containerFor } from '../members/select.ts';
 import { health, type Statement } from './reasons.ts';
+import type { ScaleUpFacts } from './scale-up/roster.ts';
 
 /** What the API server holds about a StatefulSet and its policy. */
 export interface ObjectSnapshot {
@@ -50,6 +51,7 @@ export interface PolicySnapshot extends ObjectSnapshot {
   readonly acceptsSideEffects?: boolean;
   /** What `whyNextStartDiffers` found for the member that is next to be updated. */
   readonly nextStart?: Reason;
+  readonly scaleUp?: ScaleUpFacts;
   /** The leader changes that were detected in `data`. They have already been added to `status.timeline`. */
   readonly changes?: readonly Statement[];
 }

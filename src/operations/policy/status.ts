@@ -204,8 +204,10 @@ export function statusAfter(snapshot: PolicySnapshot, decision: Decision): Polic
     members,
     formats = [],
     timeline: ___,
+    scaleUp: storedScaleUp,
     ...kept
   } = status;
+  const { scaleUp = storedScaleUp } = decision;
   const isSameStep = revision === status.revision && (permit === undefined || switchover !== undefined);
   const switchovers = (isSameStep ? handOvers : 0) + (switchover === undefined ? 0 : 1);
   const timeline = withEvents(status, events, now);
@@ -219,6 +221,7 @@ export function statusAfter(snapshot: PolicySnapshot, decision: Decision): Polic
     ...(permit === undefined ? {} : { permit }),
     ...(isNew && { approval: approvalOf(permit, snapshot) }),
     ...(action === undefined ? {} : { action }),
+    ...(scaleUp && { scaleUp }),
     ...((decision.afterRolloutDue ?? afterRolloutDue) === true && { afterRolloutDue: true }),
     ...(switchovers === 0 ? {} : { handOvers: switchovers }),
     ...(members === undefined || isStopped(snapshot) ? {} : { members }),

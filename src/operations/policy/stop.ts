@@ -138,6 +138,10 @@ function unreadyGate(pod: Pod, snapshot: PolicySnapshot): Reason | null {
   return objection ?? restartGate(pod, snapshot) ?? lossOnRestart(pod, snapshot);
 }
 
+/** Whether the policy is replacing the claims of this pod, which the database does not count among its members. */
+const isBeingSetAside = ({ metadata }: Pod, { status: { scaleUp } }: ObjectSnapshot): boolean =>
+  scaleUp?.action?.name === 'setAside' && scaleUp.action.uid === metadata.uid;
+
 /** The verdict that follows from the API objects alone. Null if the members must be queried. */
 export function judgeWithoutQuery(
   pod: Pod,
@@ -155,6 +159,7 @@ export function judgeWithoutQuery(
   if (override === name) return { ...allowedWithPermit(pod, snapshot, 'LetGo'), overrideUsed: true };
   const { permit } = status;
   if (isTerminating(pod) && !force) return ALLOWED;
+  if (isBeingSetAside(pod, snapshot) && !force) return ALLOWED;
   const own = permitOf(pod, snapshot);
   if (own?.reason === 'LetGo' && !isTerminating(pod)) return ALLOWED;
   const down = facts.condemned.includes(pod) ? undefined : otherUnavailable(pod, snapshot);

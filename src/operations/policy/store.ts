@@ -9,6 +9,8 @@ import {
   OVERRIDE_ANNOTATION,
   type PolicyStatus,
 } from '../base/data-policy.ts';
+import type { Step } from '../databases/driver.ts';
+import { afterStep } from './actions.ts';
 import { type Switchover, switchoverRequested } from './decision.ts';
 import { progress, type Statement } from './reasons.ts';
 import { withEvents } from './status.ts';
@@ -18,6 +20,9 @@ export class OutdatedCrd extends Error {
     super(progress.OutdatedCRD({}).message);
   }
 }
+
+/** If an outdated CRD pruned one of these, a restarted controller could not finish or undo what it had begun. */
+const ESSENTIAL = ['action', 'scaleUp'] as const;
 
 /**
  * Removes the override annotation if it was used, and then stores the status. Both writes carry a resourceVersion. If
@@ -38,9 +43,8 @@ export async function storeStatus(
   }
   if (deepEqual(status, policy.status ?? {})) return;
   const stored = await client.update(target, { ...current, status } as KubeObject, 'status');
-  // Fail if an outdated CRD has pruned `status.action`. Without the stored action, a restarted controller could not
-  // undo that action.
-  if (status.action !== undefined && stored.status?.action === undefined) throw new OutdatedCrd();
+  if (ESSENTIAL.some((field) => status[field] !== undefined && stored.status?.[field] === undefined))
+    throw new OutdatedCrd();
 }
 
 const apartFromRenewal = ({ metadata: { uid, generation, annotations }, status }: DataPolicy) => ({
@@ -74,19 +78,33 @@ export async function storeDecision(
 
 const MAX_TRIES = 5;
 
+function withResult(
+  status: PolicyStatus,
+  action: ActionStatus<string>,
+  result: Step | Error,
+): PolicyStatus | undefined {
+  const isSame = ({ name, member, since }: ActionStatus<string>): boolean =>
+    name === action.name && member === action.member && since === action.since;
+  const { action: own, scaleUp } = status;
+  if (own && isSame(own)) return { ...status, action: afterStep(own, result) };
+  if (scaleUp?.action && isSame(scaleUp.action))
+    return { ...status, scaleUp: { ...scaleUp, action: afterStep(scaleUp.action, result) } };
+  return undefined;
+}
+
 /** Stores the result of one step of `action`, unless the status holds a different action by now. */
 export async function storeAction(
   client: Client,
   { metadata: { namespace = '', name = '' } }: DataPolicy,
-  action: ActionStatus,
-  change: (stored: ActionStatus) => ActionStatus,
+  action: ActionStatus<string>,
+  result: Step | Error,
 ): Promise<void> {
   for (let attempt = 1; ; attempt++) {
     const policy = await client.get<DataPolicy>({ ...DATA_POLICIES, namespace }, name);
-    const { action: stored } = policy.status ?? {};
-    if (stored?.name !== action.name || stored.member !== action.member || stored.since !== action.since) return;
+    const status = withResult(policy.status ?? {}, action, result);
+    if (status === undefined) return;
     try {
-      return await storeStatus(client, policy, { ...policy.status, action: change(stored) }, false);
+      return await storeStatus(client, policy, status, false);
     } catch (error) {
       if (!isStatus(error, 'Conflict') || attempt === MAX_TRIES) throw error;
     }

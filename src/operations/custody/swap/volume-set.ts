@@ -73,7 +73,7 @@ export interface VolumeSet {
   readonly workloadUid?: string | undefined;
   /** True if no workload has run on these volumes, so they hold no writes from the user. */
   readonly isUnused?: boolean;
-  /** True if claims got these volumes in the middle of a migration. The record has no manifests that fit them. */
+  /** True if no workload fits these volumes: claims got them during a migration, or their member has left its database. */
   readonly isOnlyReadable?: boolean;
   /** The claims here have the names that they use when in service. */
   readonly bindings: readonly Binding[];

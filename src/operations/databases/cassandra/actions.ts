@@ -13,7 +13,7 @@ const blocked = (why: Reason): Step => ({ done: false, blocked: true, why });
  */
 const REQUESTED = 'requested';
 
-async function subjectOf(session: Session, task: Task) {
+export async function subjectOf(session: Session, task: Task) {
   const { members, description } = await survey(session);
   if (description instanceof Error) throw description;
   return {

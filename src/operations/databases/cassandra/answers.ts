@@ -62,7 +62,7 @@ export function parseStatus(text: string): readonly Endpoint[] {
   return ring;
 }
 
-interface Keyspace {
+export interface Keyspace {
   readonly name: string;
   /** Null for SimpleStrategy, whose replication factor applies to the whole ring. */
   readonly datacenter: string | null;

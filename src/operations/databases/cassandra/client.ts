@@ -15,10 +15,10 @@ const run = (session: Session, peer: Peer, seconds: number, args: readonly strin
 /** The query timeout allows for nodetool's JVM, which starts slowly on a busy node. */
 const QUERY_SECONDS = 30;
 
-export async function nodetool(session: Session, peer: Peer, command: string): Promise<string> {
+export async function nodetool(session: Session, peer: Peer, ...words: readonly string[]): Promise<string> {
   const seconds = session.connection.timeoutSeconds ?? QUERY_SECONDS;
-  const output = await run(session, peer, seconds, [command]);
-  if (output.trim() === 'running') throw new Error(`nodetool ${command} did not return within ${seconds} s`);
+  const output = await run(session, peer, seconds, words);
+  if (output.trim() === 'running') throw new Error(`nodetool ${words[0]} did not return within ${seconds} s`);
   return output;
 }
 
@@ -26,8 +26,8 @@ export async function nodetool(session: Session, peer: Peer, command: string): P
  * Starts a long operation, such as a decommission, and returns true if it finishes within 20 s. Otherwise nodetool is
  * stopped, and the server continues the operation in the background.
  */
-export const begin = async (session: Session, peer: Peer, command: string): Promise<boolean> =>
-  (await run(session, peer, 20, [command])).trim() !== 'running';
+export const begin = async (session: Session, peer: Peer, ...words: readonly string[]): Promise<boolean> =>
+  (await run(session, peer, 20, words)).trim() !== 'running';
 
 /**
  * Starts an orderly shutdown. `nodetool stopdaemon` is unsuitable, because it reports success even when it fails to

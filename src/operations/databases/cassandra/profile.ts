@@ -5,6 +5,7 @@ import { afterRollout, cancelDrain, drain } from './actions.ts';
 import { cassandraBackup } from './backup/index.ts';
 import { survey } from './client.ts';
 import { CASSANDRA_REASONS as WHY } from './reasons.ts';
+import { scaleUp } from './scale-up.ts';
 import { ownReport, reportOf, whyItOwnsTokens } from './verdicts.ts';
 
 const observe: Driver['observe'] = async (session) => {
@@ -32,6 +33,7 @@ export const cassandra: DataProfile = {
   verdicts: true,
   observe: [],
   driver: { observe, actions: { drain, cancelDrain, afterRollout } },
+  scaleUp,
   clusterBackup: cassandraBackup,
   timeoutSeconds: 40,
   idleSeconds: 900,

@@ -26,6 +26,9 @@ export const CASSANDRA_REASONS = reasons({
     `decommissioning${p.unsent === null ? '' : `, ${mebibytes(p.unsent)} still to stream`}`,
   CassandraAbortingDecommission: (p: { member: string }) => `waiting for ${p.member} to restart and keep its tokens`,
   CassandraAlreadyLeft: (p: { member: string }) =>
-    `${p.member} has already left the ring, and its volume cannot rejoin; delete its claim and its pod, and it joins as a new node`,
+    `${p.member} has already left the ring, and its volume cannot rejoin; delete its claim and its pod, and it joins as a new node, or set scaleUp.join`,
+  CassandraCleaningUp: (p: { member: string }) => `dropping the ranges that ${p.member} no longer owns`,
+  CassandraNotBootstrapped: (p: { member: string }) =>
+    `${p.member} took its tokens without streaming their data, as a seed does, so a cleanup could drop the last copies; run nodetool rebuild on it`,
   CassandraUpgradingSSTables: (p: { member: string }) => `rewriting the SSTables of ${p.member} in the new format`,
 });

@@ -47,7 +47,7 @@ function hasOddSchema(member: Member, cluster: Cluster): boolean {
  * other nodes as down. A member counts as down only if it reports itself as down, or if at least half of the members
  * see it as down.
  */
-function whyUnhealthy(member: Member, cluster: Cluster): Reason | null {
+export function whyUnhealthy(member: Member, cluster: Cluster): Reason | null {
   const { name, address } = member;
   if (entryOf(member, member) === undefined) return WHY.CassandraNotInRing({ address });
   if (!member.listening) return WHY.CassandraNotListening({ address });

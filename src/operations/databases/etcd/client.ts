@@ -75,16 +75,22 @@ export interface Entry {
   /** Empty until the member has started. */
   readonly name: string;
   readonly isLearner: boolean;
+  readonly peerUrls: readonly string[];
 }
 
-export const parseMembers = (text: string): readonly Entry[] =>
-  parse(text).members.map(
-    ({ ID, name = '', isLearner = false }: { ID: string; name?: string; isLearner?: boolean }) => ({
-      id: ID,
-      name,
-      isLearner,
-    }),
-  );
+interface MemberList {
+  readonly members: readonly { ID: string; name?: string; isLearner?: boolean; peerURLs?: readonly string[] }[];
+}
+
+export const entriesIn = (list: unknown): readonly Entry[] =>
+  (list as MemberList).members.map(({ ID, name = '', isLearner = false, peerURLs = [] }) => ({
+    id: ID,
+    name,
+    isLearner,
+    peerUrls: peerURLs,
+  }));
+
+export const parseMembers = (text: string): readonly Entry[] => entriesIn(parse(text));
 
 export const statusOf = async (session: Session, member: Peer): Promise<Status> =>
   parseStatus(await etcdctl(session, member, 'endpoint', 'status', '--write-out=json'));

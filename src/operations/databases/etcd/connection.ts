@@ -43,16 +43,23 @@ function expanded(text: string, { pod, container }: Peer, depth = 0): string {
   });
 }
 
+/** Whether a flag or an entry of `env` has this setting. Both take precedence over `envFrom`. */
+export const isSet = (container: Container, flag: string): boolean =>
+  settingOf(container, flag) !== undefined || variable(container, nameOf('ETCD', flag)) !== undefined;
+
+/** One of a member's settings. A reference that the pod spec does not resolve stays as it is. */
+export function expandedSetting(member: Peer, flag: string): string | undefined {
+  const value = settingOf(member.container, flag);
+  return value && expanded(value, member);
+}
+
 /**
  * The flags for etcdctl. The connection stays inside the pod, so the server's certificate is verified only if the
  * policy names a CA. If the server requires a client certificate, etcdctl presents the server's own certificate.
  */
 export function flagsFor(member: Peer, { port, tls }: Connection): readonly string[] {
   const { container, name } = member;
-  const setting = (flag: string): string | undefined => {
-    const value = settingOf(container, flag);
-    return value && expanded(value, member);
-  };
+  const setting = (flag: string): string | undefined => expandedSetting(member, flag);
   const urls = (flag: string) => [...(setting(flag) ?? '').matchAll(/(https?):\/\/([^,]+):(\d+)/g)];
   const listening = urls('listen-client-urls');
   const advertised = urls('advertise-client-urls');

@@ -4,6 +4,8 @@ import { derive } from './alarms.ts';
 import { discover, etcdBackup } from './backup.ts';
 import { NEEDS_LOGIN } from './client.ts';
 import { hasRootPassword, needsTls } from './connection.ts';
+import { scaleUpBy } from './join.ts';
+import { BY_ETCDCTL, OVER_HTTP } from './membership.ts';
 import { secureDriver } from './secure.ts';
 
 export const etcdSecure: DataProfile = {
@@ -17,6 +19,7 @@ export const etcdSecure: DataProfile = {
   discover,
   observe: [],
   driver: secureDriver,
+  scaleUp: scaleUpBy(BY_ETCDCTL),
   timeoutSeconds: 20,
   backup: etcdBackup,
 };
@@ -82,5 +85,6 @@ export const etcd: DataProfile = {
   ],
   handOver: { http: { port: 2379, path: 'v3/maintenance/transfer-leadership', post: { targetID: '{id}' } } },
   leave: { http: { port: 2379, path: 'v3/cluster/member/remove', post: { ID: '{id}' } } },
+  scaleUp: scaleUpBy(OVER_HTTP),
   backup: etcdBackup,
 };

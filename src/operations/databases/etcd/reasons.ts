@@ -13,7 +13,13 @@ export const ETCD_REASONS = reasons({
   EtcdStillMember: (p: { member: string }) => `${p.member} is still in the member list`,
   EtcdMemberUnidentified: (p: { member: string }) =>
     `${p.member} does not respond, and its ID is unknown; remove it with etcdctl member remove`,
+  EtcdNotStarted: (p: { member: string }) =>
+    `${p.member} is in the member list, but has not started with it. Its next restart may take up to five minutes`,
+  EtcdJoinSettingsIgnored: (p: { configMap: string }) =>
+    `it has not joined by itself, and would not get its member list from the policy. Scale back, make the optional ConfigMap ${p.configMap} the last envFrom, and move ETCD_INITIAL_CLUSTER and ETCD_INITIAL_CLUSTER_STATE to an earlier one`,
+  EtcdPeerUrlUnknown: (p: { member: string }) =>
+    `the flags and variables of ${p.member} do not give its name and initial-advertise-peer-urls`,
   EtcdMovingLeader: (p: { to: string }) => `moving the leadership to ${p.to}`,
   EtcdAlreadyRemoved: (p: { member: string }) =>
-    `${p.member} has already been removed from the member list; add it with etcdctl member add, and start it on an empty volume`,
+    `${p.member} has already been removed from the member list; add it with etcdctl member add, and start it on an empty volume, or set scaleUp.join`,
 });

@@ -46,7 +46,7 @@ const onNode =
     return why === null ? DONE : blocked(why);
   };
 
-async function reassign(client: Client, mode: readonly string[], moves: readonly Move[]): Promise<void> {
+export async function reassign(client: Client, mode: readonly string[], moves: readonly Move[]): Promise<void> {
   if (moves.length === 0) return;
   await client.run('reassign-partitions', [...mode, '--reassignment-json-file', INPUT_FILE], reassignment(moves));
 }
@@ -122,7 +122,7 @@ export const drain: Action = onNode(async (subject, task) => {
   return changing;
 }, whyUnknownStays);
 
-async function electPreferred(client: Client, { partitions }: Cluster): Promise<Step> {
+export async function electPreferred(client: Client, { partitions }: Cluster): Promise<Step> {
   const displaced = partitions.filter(
     (each) => !isMoving(each) && each.leader !== each.replicas[0] && each.inSync.includes(each.replicas[0]!),
   );

@@ -26,6 +26,7 @@ const CONFIG_OPTIONS = {
   'leader-election': '--admin.config',
   cluster: '--config',
   'broker-api-versions': '--command-config',
+  configs: '--command-config',
 } as const;
 type Tool = keyof typeof CONFIG_OPTIONS;
 

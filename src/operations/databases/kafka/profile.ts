@@ -5,6 +5,7 @@ import type { DataProfile } from '../profile.ts';
 import { afterLeave, afterRollout, cancelDrain, drain } from './actions.ts';
 import { kafkaBackup } from './backup/index.ts';
 import { Client } from './client.ts';
+import { scaleUp } from './scale-up.ts';
 import { ownReport, reportOf, whyQueryFailed, whyUnknownStays } from './verdicts.ts';
 
 const observe: Driver['observe'] = async (session) => {
@@ -38,6 +39,7 @@ export const kafka: DataProfile = {
   reports: ['identity', 'writes', 'soleCopies'],
   observe: [],
   driver: { observe, actions: { drain, cancelDrain, afterLeave, afterRollout } },
+  scaleUp,
   clusterBackup: kafkaBackup,
   timeoutSeconds: 40,
   idleSeconds: 600,

@@ -30,6 +30,12 @@ export const KAFKA_REASONS = reasons({
   KafkaStillVoter: (p: { id: number }) => `node ${p.id} is a voter of the controller quorum`,
   KafkaStaticVoter: (p: { id: number }) =>
     `node ${p.id} is in controller.quorum.voters, and a voter cannot leave a static quorum; scale back up`,
+  KafkaStaticQuorum: (p: { id: number }) =>
+    `node ${p.id} is a controller, and a static quorum cannot get another voter; scale back, and add brokers instead`,
+  KafkaOtherReassignment: () => 'a reassignment that the policy did not start is running; wait for it, or cancel it',
+  KafkaOtherThrottle: () =>
+    'a broker has a replication throttle that the policy did not set, and would overwrite; remove it with kafka-configs.sh',
+  KafkaRemovingThrottles: () => 'removing the replication throttles',
   KafkaLastVoter: (p: { id: number }) => `node ${p.id} is the only voter of the controller quorum; scale back up`,
   KafkaAutoJoin: (p: { id: number }) =>
     `node ${p.id} would rejoin the quorum at once; turn off controller.quorum.auto.join.enable first`,

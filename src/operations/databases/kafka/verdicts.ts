@@ -41,7 +41,7 @@ function minimumOf({ minInSync }: Partition, { nodes }: Cluster): number {
 /** The partition's replicas, without those that a reassignment is still adding. */
 const settled = ({ replicas, adding }: Partition): readonly number[] => replicas.filter((id) => !adding.includes(id));
 
-function whyUnhealthy(node: Node, cluster: Cluster): Reason | null {
+export function whyUnhealthy(node: Node, cluster: Cluster): Reason | null {
   const { id } = node;
   if (node.recovering) return WHY.KafkaLoadingLogs({ id });
   if (!node.listening) return WHY.KafkaNotListening({ id });
@@ -125,7 +125,7 @@ export function whyQuorumNeeds(id: number, cluster: Cluster, voters: number): Re
   return caughtUp >= Math.min(needed, others) ? null : WHY.KafkaQuorumAtRisk({ voters, caughtUp, needed });
 }
 
-function whyItStays(id: number, cluster: Cluster): Reason | null {
+export function whyItStays(id: number, cluster: Cluster): Reason | null {
   const replica = replicaOf(cluster, id);
   if (replica?.votes && replica.directory === null) return WHY.KafkaStaticVoter({ id });
   const count = cluster.partitions.filter((each) => each.replicas.includes(id)).length;

@@ -56,7 +56,7 @@ function stepDown(set: ReplicaSet): Plan {
 }
 
 /** Plans to replace the member list. The server refuses if the configuration has changed since Perdure read it. */
-const reconfigure = ({ primary, config }: ReplicaSet, members: readonly MemberConfig[]): Plan => ({
+export const reconfigure = ({ primary, config }: ReplicaSet, members: readonly MemberConfig[]): Plan => ({
   ...waiting(mongo.MongoReconfiguring({})),
   commands: [
     {

@@ -7,7 +7,9 @@ export interface MemberConfig {
   readonly arbiterOnly: boolean;
   readonly priority: number;
   readonly votes: number;
+  readonly hidden?: boolean;
   readonly secondaryDelaySecs?: number;
+  readonly horizons?: object;
 }
 
 export interface Config {

@@ -1,18 +1,25 @@
-import type { Action, Task } from '../driver.ts';
+import type { Action, Session, Task } from '../driver.ts';
 import type { DataProfile } from '../profile.ts';
 import { beforeStop, cancelDrain, drain, type Observed, type Plan, unfreeze } from './actions.ts';
 import { mongodbBackup } from './backup/index.ts';
 import { shardedBackup } from './backup/sharded/index.ts';
 import { askAll, run } from './client.ts';
+import { cancelJoin, counts, join } from './join.ts';
 import { answersAbout } from './replica-set.ts';
 import { reportsOf } from './reports.ts';
+
+const observed = async (session: Session, member: string): Promise<Observed> => ({
+  answers: answersAbout(member, await askAll(session)),
+  peers: session.members,
+  maxLag: session.maxLag,
+});
 
 const action =
   (plan: (observed: Observed, task: Task) => Plan): Action =>
   async (session, task) => {
-    const answers = answersAbout(task.member, await askAll(session));
-    const { commands = [], ...step } = plan({ answers, peers: session.members, maxLag: session.maxLag }, task);
-    if (commands.length > 0) await run(session, answers, commands);
+    const found = await observed(session, task.member);
+    const { commands = [], ...step } = plan(found, task);
+    if (commands.length > 0) await run(session, found.answers, commands);
     return step;
   };
 
@@ -36,6 +43,11 @@ export const mongodb: DataProfile = {
   driver: {
     observe: async (session) => reportsOf(await askAll(session), session.members, session.maxLag),
     actions: { beforeStop: action(beforeStop), afterStart, drain: action(drain), cancelDrain: action(cancelDrain) },
+  },
+  scaleUp: {
+    counts: async (session, member) => counts(await observed(session, member), member),
+    join: action(join),
+    cancelJoin: action(cancelJoin),
   },
   backup: mongodbBackup,
   shardedBackup,

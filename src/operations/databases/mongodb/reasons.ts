@@ -4,10 +4,15 @@ import { counted, listed } from '../../base/text.ts';
 type None = Record<string, never>;
 
 export const mongo = reasons({
-  MongoNotInReplicaSet: (_: None) => 'it is not in the replica set configuration; add it with rs.add()',
+  MongoNotInReplicaSet: (_: None) =>
+    'it is not in the replica set configuration; add it with rs.add(), or set scaleUp.join',
   MongoStillInReplicaSet: (p: { host: string }) => `it is still in the replica set configuration as ${p.host}`,
   MongoMemberUnidentified: (_: None) =>
     'it does not respond, and its name in the replica set configuration is unknown; remove it with rs.remove()',
+  MongoCannotJoin: (p: { state: string }) =>
+    `its state is ${p.state}, but only a server that runs with --replSet and has no configuration can be added`,
+  MongoNoModel: (_: None) =>
+    'its host name and role do not follow from those of the other members of its StatefulSet; add it with rs.add()',
   MongoMemberState: (p: { state: string }) => `its replica set state is ${p.state}`,
   MongoUnreachable: (p: { primary: string }) => `the primary ${p.primary} cannot reach it`,
   MongoNoPrimary: (_: None) => 'the replica set has no primary that responds',

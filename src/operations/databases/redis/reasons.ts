@@ -22,7 +22,7 @@ export const server = reasons({
 export const cluster = reasons({
   LoadingDataset: () => 'it is loading its data set',
   FullSyncRunning: () => 'it is copying the data set of its master',
-  NotInCluster: (p: { by: string }) => `${p.by} does not know it. Add it with CLUSTER MEET`,
+  NotInCluster: (p: { by: string }) => `${p.by} does not know it. Add it with CLUSTER MEET, or set scaleUp.join`,
   MarkedAsFailing: (p: { by: string }) => `${p.by} cannot reach it on the cluster bus`,
   ClusterStateFail: (p: { assigned: number }) =>
     `it reports cluster_state:fail, with ${p.assigned} of 16384 slots assigned`,
@@ -46,6 +46,10 @@ export const cluster = reasons({
     `the remaining masters cannot take ${p.bytes} bytes within their maxmemory. Raise it, or keep more members`,
   MovingSlots: (p: { slots: number; from: string }) => `${p.slots} slots are still to be moved from ${p.from}`,
   ReassigningReplica: (p: { replica: string; master: string }) => `waiting for ${p.replica} to replicate ${p.master}`,
+  NodeNotEmpty: () => 'it has keys or slots, or knows the nodes of another cluster. Only an empty node is added',
+  MeetingNode: () => 'waiting for the cluster to meet it',
+  NewShardFull: (p: { master: string }) => `${p.master} cannot take more slots within its maxmemory. Raise it`,
+  FillingShards: (p: { slots: number }) => `${p.slots} slots are still to be moved to the new shards`,
   StillKnown: (p: { by: string }) => `${p.by} still lists it in CLUSTER NODES`,
   RejoiningCluster: () => 'waiting for it to rejoin the cluster',
 });

@@ -27,6 +27,8 @@ interface Entry {
 /** A member that responds. */
 export interface Node extends Entry, Pick<Peer, 'name' | 'leaving' | 'outdated'> {
   readonly view: readonly Entry[];
+  /** The Kubernetes node that it runs on. */
+  readonly host: string | undefined;
   readonly version: string | null;
   /** Changes when the server restarts. */
   readonly runId: string | undefined;
@@ -87,6 +89,7 @@ export function nodeOf(peer: Peer, text: string): Node | null {
   if (own === undefined) return null;
   return {
     ...{ ...own, name, leaving, outdated, view },
+    host: peer.pod.spec.nodeName,
     version: versionIn(info),
     runId: info.get('run_id'),
     epoch: number('cluster_my_epoch'),

@@ -16,19 +16,22 @@ export type Move = { readonly why: Reason; readonly remaining?: number } & (
 const MIN_MASTERS = 3;
 const BATCH = { slots: 512, keys: 100_000, bytes: 256 * 2 ** 20 };
 
-const least = (nodes: readonly Node[], by: (node: Node) => number): Node | undefined =>
+export const least = (nodes: readonly Node[], by: (node: Node) => number): Node | undefined =>
   nodes.toSorted((a, b) => by(a) - by(b))[0];
-const shardOf = (master: Node, nodes: readonly Node[]): readonly Node[] => [master, ...replicasOf(master, nodes)];
+export const shardOf = (master: Node, nodes: readonly Node[]): readonly Node[] => [
+  master,
+  ...replicasOf(master, nodes),
+];
 const remainingIn = (master: Node, nodes: readonly Node[]): readonly Node[] =>
   shardOf(master, nodes).filter(({ leaving }) => !leaving);
-const replicate = (replica: Node, master: Node): Move => ({
+export const replicate = (replica: Node, master: Node): Move => ({
   kind: 'replicate',
   replica,
   master,
   why: why.ReassigningReplica({ replica: replica.name, master: master.name }),
 });
 
-function batchOf({ slots, keys, dataBytes }: Node): number {
+export function batchOf({ slots, keys, dataBytes }: Node): number {
   const share = Math.min(1, BATCH.keys / keys, BATCH.bytes / dataBytes);
   return Math.max(1, Math.min(BATCH.slots, Math.floor(slots * share)));
 }
@@ -37,13 +40,14 @@ function batchOf({ slots, keys, dataBytes }: Node): number {
  * Whether `to` has enough free memory for this many of `from`'s slots. A master that reaches maxmemory evicts keys or
  * refuses writes.
  */
-const hasRoom = (to: Node, from: Node, slots: number): boolean => to.freeBytes >= (from.dataBytes * slots) / from.slots;
+export const hasRoom = (to: Node, from: Node, slots: number): boolean =>
+  to.freeBytes >= (from.dataBytes * slots) / from.slots;
 
 /**
  * Plans what to do about slots that are still migrating. If they are all moving to or from `master`, Perdure assumes
  * that its own migration was interrupted, and finishes it. Any other migration is left alone, and blocks the plan.
  */
-function openSlots(master: Node | undefined, nodes: readonly Node[]): Move | undefined {
+export function openSlots(master: Node | undefined, nodes: readonly Node[]): Move | undefined {
   const migrating = nodes.filter(({ masterId, open }) => masterId === null && open.length > 0);
   const objection = migrating[0] && whyMigrating(migrating[0]);
   if (objection === undefined) return undefined;

@@ -3,12 +3,14 @@ import { unless } from '../../../base/member-facts.ts';
 import type { Action, Report, Session, Step } from '../../driver.ts';
 import { imageName } from '../../image-name.ts';
 import type { DataProfile } from '../../profile.ts';
+import type { ScaleUpDriver } from '../../scale-up-driver.ts';
 import { clusterBackup } from '../backup/cluster.ts';
 import { DISCOVER } from '../login.ts';
 import { cluster as why } from '../reasons.ts';
 import { SAVE_BEFORE_STOP } from '../save-before-stop.ts';
 import { whyDiscarded, whyUnreadable } from '../template.ts';
 import { addressOf, run, survey } from './client.ts';
+import { counts, interruptedMove, nextToBalance, nextToJoin } from './grow.ts';
 import { isAlone, isFailing, knows, masterOf, type Node } from './nodes.ts';
 import { type Layout, layoutOf, type Move, nextToLeave, nextToReturn } from './plan.ts';
 import {
@@ -17,6 +19,7 @@ import {
   mayStop,
   soleCopiesOn,
   successorOf,
+  whyNotServed,
   whyRecovering,
   whyUnhealthy,
   writesOf,
@@ -137,6 +140,30 @@ const afterLeave: Action = async (session, { id }) => {
   return pending[0] === undefined ? { done: true } : { done: false, why: why.StillKnown({ by: pending[0][0].name }) };
 };
 
+const scaleUp: ScaleUpDriver = {
+  counts: async (session, member) => counts(member, await survey(session)),
+  async join(session, { member }) {
+    const cluster = await survey(session);
+    return perform(session, cluster, nextToJoin(member, cluster));
+  },
+  async rebalance(session, { newMembers, bytesPerSecond, intervalSeconds }) {
+    const cluster = await survey(session);
+    const silent = session.members.find(({ name }) => !cluster.nodes.some((node) => node.name === name));
+    // Without its role, a shard would seem to lack a replica.
+    const missing = session.absent[0] ?? silent?.name;
+    if (missing !== undefined) throw new Error(`${missing} does not respond`);
+    return perform(session, cluster, nextToBalance(newMembers, cluster, bytesPerSecond * intervalSeconds));
+  },
+  async cancelRebalance(session, { newMembers }) {
+    const cluster = await survey(session);
+    const leaving = cluster.nodes.flatMap(({ name, leaving }) => (leaving ? name : []));
+    const move = interruptedMove([...newMembers, ...leaving], cluster);
+    const unserved = whyNotServed(cluster.nodes);
+    if (move?.kind !== 'fix' && unserved !== undefined) return { done: false, why: unserved };
+    return perform(session, cluster, move?.kind === 'fix' ? move : undefined);
+  },
+};
+
 export const redisCluster: DataProfile = {
   name: 'redis-cluster',
   images: ['redis-cluster', 'valkey-cluster', 'redis', 'valkey'],
@@ -155,6 +182,7 @@ export const redisCluster: DataProfile = {
   // container to a fraction of a core.
   timeoutSeconds: 10,
   driver: { observe, actions: { beforeStop, drain, cancelDrain, afterLeave } },
+  scaleUp,
   saveBeforeStop: SAVE_BEFORE_STOP,
   clusterBackup,
 };

@@ -1,0 +1,100 @@
+// Keeps the claims of a member that has left its database under other names, so that a later scale-up starts it empty.
+// A DataPolicy calls this (policy/scale-up/run.ts). No volume is deleted or written to.
+import { createHash } from 'node:crypto';
+import { rfc3339Micro } from '../../base/time.ts';
+import { PODS } from '../../client/resources.ts';
+import type { KubeObject } from '../../schema/object.ts';
+import { kubectl } from '../base/commands.ts';
+import { type Context, contextOf, type OperationContext } from '../base/context.ts';
+import type { Pod } from '../base/observed.ts';
+import { nullIfMissing } from '../base/reads.ts';
+import type { KeepClaims, LeftClaims } from '../policy/scale-up/run.ts';
+import { detached, nameOf } from '../workload/objects.ts';
+import { templateNames } from '../workload/volumes.ts';
+import { deleteObject } from './effects.ts';
+import { abandonedJournal } from './journal.ts';
+import { underLock } from './permits.ts';
+import type { RestoreRecord } from './record.ts';
+import { bindingOf, parkedBindings, successorOf } from './swap/bindings.ts';
+import { withSwapLock } from './swap/lock.ts';
+import { checkSwappable, missingPermission, whyNoNewVolumes } from './swap/preflight.ts';
+import { claimsIn, rebind, restorePolicies, volumeOf } from './swap/rebind.ts';
+import { isCommitted } from './swap/run-swap.ts';
+import { createSet, forgetSet, setsIn, type VolumeSet } from './swap/volume-set.ts';
+
+const idOf = ({ member, since }: LeftClaims): string =>
+  `${createHash('sha256').update(`${member} ${since}`).digest('hex').slice(0, 5)}-old`;
+
+async function claimsOf(context: Context, { set, member }: LeftClaims): Promise<readonly KubeObject[]> {
+  const names = templateNames(set).map((template) => `${template}-${member}`);
+  return (await claimsIn(context, set.metadata.namespace ?? '')).filter((claim) => names.includes(nameOf(claim)));
+}
+
+async function record(context: Context, left: LeftClaims, claims: readonly KubeObject[]): Promise<VolumeSet> {
+  const { set, member } = left;
+  const bindings = claims.map(async (each) => bindingOf(successorOf(each), await volumeOf(context, each), each));
+  const kept: VolumeSet = {
+    namespace: set.metadata.namespace ?? '',
+    id: idOf(left),
+    createdAt: rfc3339Micro(context.clock.now()),
+    reason: `${member} had left the database in a scale-down`,
+    workload: detached(set as unknown as KubeObject),
+    member,
+    isOnlyReadable: true,
+    bindings: await Promise.all(bindings),
+    templates: [],
+    objects: [],
+  };
+  await createSet(context, kept);
+  return kept;
+}
+
+/** Deletes the member's pod if it holds up the deletion of a claim. */
+async function freeClaims(context: Context, left: LeftClaims): Promise<void> {
+  const target = { ...PODS, namespace: left.set.metadata.namespace ?? '' };
+  const pod = await context.client.get<Pod>(target, left.member).catch(nullIfMissing);
+  const isHeld = (await claimsOf(context, left)).some(({ metadata }) => metadata.deletionTimestamp !== undefined);
+  if (pod !== null && isHeld && pod.metadata.deletionTimestamp === undefined)
+    await deleteObject(context, target, pod, underLock(context));
+}
+
+async function keep(context: Context, left: LeftClaims): Promise<string | null> {
+  const namespace = left.set.metadata.namespace ?? '';
+  const begun = (await setsIn(context, namespace)).find(({ id }) => id === idOf(left));
+  // Once a volume is reserved for its new name, the only way is forward.
+  if (begun === undefined || !(await isCommitted(context, { bindings: parkedBindings(begun) }))) {
+    if (begun !== undefined) {
+      await restorePolicies(context, namespace, begun.bindings);
+      await forgetSet(context, begun);
+    }
+    const claims = await claimsOf(context, left);
+    const volumes = await Promise.all(claims.map((claim) => volumeOf(context, claim)));
+    const bound = claims.filter((_, index) => volumes[index] !== null);
+    if (bound.length === 0 || (await left.isCounted())) return null;
+    const why = await whyNoNewVolumes(context, namespace, bound);
+    if (why !== undefined) return why;
+    await checkSwappable(context, namespace, null, bound.map(nameOf), (pod) => nameOf(pod) === left.member);
+    return move(context, left, await record(context, left, bound));
+  }
+  return move(context, left, begun);
+}
+
+async function move(context: Context, left: LeftClaims, kept: VolumeSet): Promise<null> {
+  await rebind(context, kept.namespace, parkedBindings(kept), () => freeClaims(context, left));
+  return null;
+}
+
+export const claimKeeper =
+  (given: OperationContext): KeepClaims =>
+  async (left) => {
+    const context = contextOf(given);
+    const { namespace = '', name: workload = '' } = left.set.metadata;
+    const missing = await missingPermission(context, namespace);
+    if (missing !== undefined) return `${missing}. Install the operator with the value scaleUp.claims`;
+    const command = kubectl(namespace, 'wait', '--for=condition=Settled', `datapolicy/${left.policy}`);
+    const lock = { namespace, workload, command };
+    const journal = await abandonedJournal<RestoreRecord>(context, { ...lock, operation: 'restore' });
+    if (journal !== null && journal.state.command !== command)
+      return `"${journal.state.command ?? 'perdure restore'}" has not finished`;
+    return withSwapLock(context, lock, journal, (locked) => keep(locked, left));
+  };
