@@ -26,6 +26,17 @@ growth:
   # Expand volumes that fill up. Lets the operator patch claims and read ConfigMaps. Without `namespaces`, it can also reach every kubelet through nodes/proxy.
   automatic: false
 
+# For DataPolicies that set scaleUp.join. See docs/scale-up.md.
+scaleUp:
+  # Keep the claims that a scale-down leaves under other names. Lets the operator create and delete claims, write ConfigMaps, and patch every PersistentVolume of the cluster.
+  claims: false
+  # Give a new etcd member its member list. Lets the operator create and patch ConfigMaps.
+  settings: false
+
+# The Prometheus servers that a DataPolicy's rollout.analysis may query, such as `main: http://prometheus.monitoring:9090`.
+# A user who can write a DataPolicy can read all their metrics. See docs/rollout-metrics.md.
+prometheus: {}
+
 # Serve Prometheus metrics on port 8080, without authentication. They name pods and their roles.
 metrics: false
 
@@ -44,7 +55,7 @@ networkPolicy:
   # The API servers, or the proxy through which they call webhooks.
   webhookFrom: []
   metricsFrom: []
-  # The API servers.
+  # The API servers, and each Prometheus above.
   egressTo: []
 
 replicas: 2

@@ -165,6 +165,66 @@ spec:
                     allowDataLoss:
                       description: Allow the restart of a leader that would come back without its data, as suits a cache.
                       type: boolean
+                    analysis:
+                      description: Prometheus queries that must stay within limits during each updated member's soak. They never hold an eviction.
+                      type: object
+                      properties:
+                        prometheus:
+                          description: The name that the operator's administrator has given to the Prometheus.
+                          type: string
+                        metrics:
+                          description: Every series in the result of a query must be within its limits.
+                          type: array
+                          items:
+                            type: object
+                            properties:
+                              name:
+                                description: How messages name the metric.
+                                type: string
+                                maxLength: 63
+                              query:
+                                description: An instant query in PromQL.
+                                type: string
+                                maxLength: 4096
+                              min:
+                                description: The lowest value that passes.
+                                type: number
+                              max:
+                                description: The highest value that passes.
+                                type: number
+                            required:
+                              - name
+                              - query
+                          minItems: 1
+                          maxItems: 16
+                          x-kubernetes-validations:
+                            - rule: self.all(m, has(m.min) || has(m.max))
+                              message: each metric needs min or max
+                        initialDelaySeconds:
+                          description: How long a member is healthy before the first measurement. Default 0.
+                          type: integer
+                          minimum: 0
+                        failureLimit:
+                          description: How many measurements of one member may be out of limits. Default 0.
+                          type: integer
+                          minimum: 0
+                        maxAgeSeconds:
+                          description: How old the newest sample behind a query may be. Default 120.
+                          type: integer
+                          minimum: 1
+                      required:
+                        - prometheus
+                        - metrics
+                certificates:
+                  description: What happens when a certificate in one of the pod's Secrets is renewed.
+                  type: object
+                  properties:
+                    reload:
+                      description: Make the server reload it, and check that it is presented to clients.
+                      type: boolean
+                    restart:
+                      description: Restart a member, through the gates of an eviction, if a reload has no effect. Default true.
+                      type: boolean
                 scaleUp:
                   description: What happens to the pods that a scale-up adds. For etcd, MongoDB, Redis Cluster, Kafka and Cassandra.
                   type: object
@@ -585,6 +645,75 @@ spec:
                         state:
                           description: What the profile needs for the next step, or to undo the action.
                           type: string
+                analysis:
+                  description: The judging of the member that was updated last. It ends when its metrics have passed.
+                  type: object
+                  properties:
+                    member:
+                      description: The name of the pod.
+                      type: string
+                    revision:
+                      description: The revision that it was updated to.
+                      type: string
+                    healthySince:
+                      description: When it became healthy.
+                      type: string
+                      format: date-time
+                    passingSince:
+                      description: The start of the present run of good measurements.
+                      type: string
+                      format: date-time
+                    measuredAt:
+                      description: The last good measurement.
+                      type: string
+                      format: date-time
+                    failures:
+                      description: How many measurements were out of limits.
+                      type: integer
+                    values:
+                      description: Each metric's last value that was closest to a limit, or furthest beyond it.
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          name:
+                            description: The name of the metric.
+                            type: string
+                          value:
+                            description: The value.
+                            type: number
+                    breach:
+                      description: The measurement that holds this revision for good.
+                      type: object
+                      properties:
+                        name:
+                          description: The name of the metric.
+                          type: string
+                        value:
+                          description: Its value.
+                          type: number
+                        limit:
+                          description: The limit that it passed.
+                          type: number
+                renewals:
+                  description: The members that do not present the certificate that their Secret has.
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      member:
+                        description: The name of the pod.
+                        type: string
+                      serial:
+                        description: The serial number of the certificate in the Secret.
+                        type: string
+                      since:
+                        description: When the policy began to reload it.
+                        type: string
+                        format: date-time
+                      restartedPod:
+                        description: The UID of the pod that was restarted for it.
+                        type: string
                 afterRolloutDue:
                   description: Whether the profile's afterRollout is still to run.
                   type: boolean

@@ -55,7 +55,7 @@ kind: ClusterRole
 metadata: { name: perdure-ask-members }
 rules:
   - apiGroups: [""]
-    resources: [pods/proxy, pods/exec]
+    resources: [pods/proxy, pods/exec, pods/portforward]
     verbs: [get, create]
   # To lend a shell to a database whose image has none.
   - apiGroups: [""]
@@ -306,7 +306,7 @@ spec:
     resourceRules:
       - apiGroups: ["", apps, batch]
         apiVersions: [v1]
-        resources: [pods, pods/exec, pods/proxy, pods/ephemeralcontainers, services, persistentvolumeclaims, statefulsets, jobs]
+        resources: [pods, pods/exec, pods/proxy, pods/portforward, pods/ephemeralcontainers, services, configmaps, persistentvolumeclaims, statefulsets, jobs]
         operations: ["*"]
   matchConditions:
     - name: by-the-operator

@@ -1,6 +1,7 @@
 import { type Command, Option } from 'commander';
 import { systemClock } from '../base/clock.ts';
 import type { Progress } from '../operations/base/context.ts';
+import { prometheusServers } from '../operations/base/prometheus-servers.ts';
 import { isDataDirNamed, portOf, withCommon } from './common.ts';
 import { registerInstallation } from './operator-install.ts';
 import { type ReachOptions, reach, reachFromPod } from './reach.ts';
@@ -22,6 +23,11 @@ export function registerOperator(program: Command): void {
       '--job-package <reference>',
       'for a --job-image that has only Node.js: the package that "operator install" stored',
     )
+    .option(
+      '--prometheus <name=url>',
+      'a Prometheus that DataPolicies may query during a rollout (repeatable)',
+      (value: string, previous: readonly string[] = []) => [...previous, value],
+    )
     .addOption(
       new Option(
         '--release',
@@ -38,10 +44,12 @@ interface OperatorOptions {
   readonly metrics?: number;
   readonly jobImage?: string;
   readonly jobPackage?: string;
+  readonly prometheus?: readonly string[];
   readonly release?: boolean;
 }
 
 async function operate(options: ReachOptions & OperatorOptions, command: Command): Promise<void> {
+  const prometheus = prometheusServers(options.prometheus ?? []);
   const named = options.context !== undefined || options.kubeconfig !== undefined || isDataDirNamed(command);
   const own = named ? null : await reachFromPod();
   const { client, connection } = own ?? (await reach({ ...options, dataDirNamed: isDataDirNamed(command) }));
@@ -62,6 +70,7 @@ async function operate(options: ReachOptions & OperatorOptions, command: Command
       metricsPort: options.metrics,
       jobImage: options.jobImage,
       jobPackage: options.jobPackage,
+      prometheus,
       renewsCredentials: connection.currentToken !== undefined,
     });
   } finally {

@@ -7,6 +7,7 @@ import { CLOUD_PROVISIONERS } from '../cluster/cloud-provisioners.ts';
 import { type ClusterOptions, DEFAULT_OPTIONS, type NetworkMode, type RuntimeName } from '../cluster/options.ts';
 import { isRoot } from '../host/platform.ts';
 import { DEFAULT_EVICTION, parseThresholds } from '../node/pressure/thresholds.ts';
+import { prometheusServers } from '../operations/base/prometheus-servers.ts';
 import type { CommonOptions } from './common.ts';
 import { UserError } from './output.ts';
 
@@ -32,6 +33,7 @@ export interface UpOptions extends CommonOptions {
   readonly allowHostPath?: boolean;
   readonly aliasProvisioner?: readonly string[];
   readonly loadBalancers?: boolean;
+  readonly prometheus?: readonly string[];
   readonly volumeSnapshots?: boolean;
   readonly loopVolumes?: boolean;
   readonly volumeLayout?: VolumeLayout;
@@ -160,6 +162,7 @@ export function clusterOptions(options: UpOptions): ClusterOptions {
     allowHostPath: options.allowHostPath === true,
     provisionerAliases: provisionerAliases(options.aliasProvisioner ?? []),
     loadBalancers: options.loadBalancers === true,
+    prometheus: prometheusServers(options.prometheus ?? []),
     volumeSnapshots: options.volumeSnapshots === true,
     loopVolumes: options.loopVolumes === true,
     volumeLayout: options.volumeLayout ?? DEFAULT_OPTIONS.volumeLayout,

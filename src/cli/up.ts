@@ -212,6 +212,12 @@ export function registerUp(program: Command): void {
       [],
     )
     .option('--load-balancers', 'give LoadBalancer Services an address that is reachable from this host')
+    .option(
+      '--prometheus <name=url>',
+      'a Prometheus that DataPolicies may query during a rollout (repeatable)',
+      collect,
+      [],
+    )
     .option('--volume-snapshots', 'install the VolumeSnapshot CRDs (snapshot.storage.k8s.io)')
     .option(
       '--loop-volumes',

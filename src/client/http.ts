@@ -1,3 +1,4 @@
+import type { Duplex } from 'node:stream';
 import { type Clock, sleep, systemClock } from '../base/clock.ts';
 import type { KubeObject } from '../schema/object.ts';
 import type {
@@ -18,6 +19,7 @@ import { readText } from './http-status.ts';
 import { Busy, type HttpRequest, Transport } from './http-transport.ts';
 import { HttpWatch } from './http-watch.ts';
 import type { Connection } from './kubeconfig.ts';
+import { forwardedStream, PORT_FORWARD_PROTOCOLS, type PortRequest } from './port-forward.ts';
 import { PODS } from './resources.ts';
 
 /**
@@ -149,6 +151,14 @@ export class HttpClient implements Client, PodExec, PodLogs {
       // Leave the listener on a failed stream, which may not have emitted its error event yet.
       for (const stream of all) if (!stream?.errored) stream?.off('error', ignore);
     }
+  }
+
+  async connect({ namespace, pod, port }: PortRequest): Promise<Duplex> {
+    const open = await this.#transport.webSockets();
+    const path = pathOf({ ...PODS, namespace }, pod, 'portforward') + queryOf({ ports: port });
+    return this.#transport.authenticated(async (identity) =>
+      forwardedStream(open(path, PORT_FORWARD_PROTOCOLS, identity)),
+    );
   }
 
   logs({

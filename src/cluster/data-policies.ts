@@ -19,6 +19,7 @@ export interface DataPoliciesOptions {
   readonly server: Pick<ApiServer, 'judgeBy' | 'alsoExpose'>;
   /** The API server connection through which the controller reaches database pods, as it does on any other cluster. */
   readonly connection: Connection;
+  readonly prometheus?: Readonly<Record<string, string>>;
   readonly onError?: ((controller: string, key: string, error: unknown) => void) | undefined;
 }
 
@@ -32,7 +33,7 @@ export interface DataPoliciesOptions {
  * Waits until the guard covers the existing policies. Returns a function that stops the controller and the guard.
  */
 export async function followDataPolicies(options: DataPoliciesOptions): Promise<() => void> {
-  const { client, informers, clock, events, server, connection, onError } = options;
+  const { client, informers, clock, events, server, connection, prometheus, onError } = options;
   let started = false;
   let stopped = false;
   let end = (): void => {};
@@ -53,6 +54,8 @@ export async function followDataPolicies(options: DataPoliciesOptions): Promise<
       transport: controllerTransport(http, clock),
       events,
       logs: http,
+      ports: http,
+      prometheus,
       keepClaims: async (left) =>
         (await import('../operations/custody/left-claims.ts')).claimKeeper({ client: http, clock })(left),
     });

@@ -40,6 +40,8 @@ export interface ClusterOptions {
   readonly provisionerAliases: readonly string[];
   /** Give LoadBalancer Services an address that is reachable from this host. */
   readonly loadBalancers: boolean;
+  /** The Prometheus servers that a DataPolicy's analysis may query: base URLs by name. */
+  readonly prometheus: Readonly<Record<string, string>>;
   /** Install the snapshot.storage.k8s.io CRDs. */
   readonly volumeSnapshots: boolean;
   /** Give every claim its own loop file system, unless its StorageClass has the parameter `enforce: quota`. */
@@ -80,6 +82,7 @@ export const DEFAULT_OPTIONS: Omit<ClusterOptions, 'dataDir'> = {
   allowHostPath: false,
   provisionerAliases: [],
   loadBalancers: false,
+  prometheus: {},
   volumeSnapshots: false,
   loopVolumes: false,
   volumeLayout: 'open',

@@ -88,6 +88,7 @@ export async function startPlanes(
     events,
     server,
     connection,
+    prometheus: options.prometheus,
     onError: parts.onError,
   });
   const endSchedules = followBackupSchedules(

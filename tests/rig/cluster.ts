@@ -19,6 +19,8 @@ export interface Cluster {
   readonly dataDir?: string;
   /** Fields of a StorageClass. Default: Perdure's volumes. */
   readonly storage?: object;
+  /** Kills Perdure and starts it again, while the pods keep running. */
+  crash?(): Promise<unknown>;
   remove(): Promise<void>;
 }
 
@@ -29,6 +31,8 @@ export interface ClusterOptions {
   readonly excuses?: Excuses;
   /** False gives Perdure's own default: open volumes without a size. */
   readonly hasRealDisks?: boolean;
+  /** Further flags for `perdure up`. */
+  readonly flags?: readonly string[];
 }
 
 /** Writes an images.yaml with these entries and the writer's image, and returns its path. */
@@ -51,7 +55,12 @@ const running = (kubeconfig: string): Cluster => ({
  * Three nodes in three zones, on which DataPolicies are carried out. That is a new Perdure, unless the environment names the test
  * bed (`bed.sh run` does), the data directory of a running Perdure, or upstream's binaries.
  */
-export async function startCluster({ images, excuses, hasRealDisks = true }: ClusterOptions = {}): Promise<Cluster> {
+export async function startCluster({
+  images,
+  excuses,
+  hasRealDisks = true,
+  flags: more = [],
+}: ClusterOptions = {}): Promise<Cluster> {
   const { PERDURE_BED_STATE: bed, PERDURE_RUNNING: dataDir, PERDURE_UPSTREAM: upstream } = process.env;
   if (bed) return { ...running(join(bed, 'admin.conf')), storage: { provisioner: 'bed.test/shared' } };
   if (dataDir) return { ...running(join(dataDir, 'kubeconfig')), dataDir };
@@ -63,7 +72,7 @@ export async function startCluster({ images, excuses, hasRealDisks = true }: Clu
     join(root, 'examples', kind, 'definition.yaml'),
   ]);
   const disks = hasRealDisks ? diskFlags(excuses) : [];
-  await perdure.up(
+  const flags = [
     '--nodes',
     '3',
     '--zones',
@@ -71,7 +80,9 @@ export async function startCluster({ images, excuses, hasRealDisks = true }: Clu
     ...disks,
     ...kinds,
     ...(images === undefined ? [] : ['--images', images]),
-  );
+    ...more,
+  ];
+  await perdure.up(...flags);
   const { kubeconfig } = perdure;
   return {
     kube: new Kube(kubectl!, kubeconfig),
@@ -79,6 +90,7 @@ export async function startCluster({ images, excuses, hasRealDisks = true }: Clu
     pid: perdure.state.pid,
     perdure,
     dataDir: perdure.dataDir,
+    crash: () => perdure.kill().then(() => perdure.up(...flags)),
     remove: () => perdure.remove(),
   };
 }

@@ -3,7 +3,7 @@ import { noFailover } from '../../src/operations/databases/failover-reasons.ts';
 import { needed } from '../../src/operations/members/may-stop.ts';
 import { clients, trouble } from '../../src/operations/members/reasons.ts';
 import { verdicts } from '../../src/operations/members/verdicts.ts';
-import { gate, health, progress } from '../../src/operations/policy/reasons.ts';
+import { certificates, gate, health, metrics, progress } from '../../src/operations/policy/reasons.ts';
 import { code, list, page, plain } from './markdown.ts';
 
 /** An example value for every parameter. */
@@ -20,6 +20,12 @@ const EXAMPLES: Readonly<Record<string, Param>> = {
   ...{ error: '(error)', policyStatus: 'updating db-2' },
   ...{ operation: 'drain', afterStop: false, remaining: 12, shard: 'a', policy: 'db', profiles: ['etcd', 'redis'] },
   successor: 'db-2',
+  served: '1A',
+  renewed: '2B',
+  serial: '2B',
+  selfJoinMs: 20_000,
+  initialDelayMs: 60_000,
+  ageMs: 200_000,
   path: '/data/.perdure-before-restart-5c1e7a90',
   failsIn: '',
   used: 90,
@@ -76,4 +82,8 @@ export const policyReasonsPage = (): string =>
     listOf([noFailover], { setting: 'replica-priority', name: 'sentinel', responding: 1 }),
     '## Progress',
     listOf([progress]),
+    '## Rollout metrics',
+    listOf([metrics], { name: 'p99', value: 0.9, limit: 0.2 }),
+    '## Certificates',
+    listOf([certificates]),
   ]);

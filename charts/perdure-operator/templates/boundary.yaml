@@ -39,7 +39,7 @@ spec:
     resourceRules:
       - apiGroups: ["", apps, batch]
         apiVersions: [v1]
-        resources: [pods, pods/exec, pods/proxy, pods/ephemeralcontainers, services, persistentvolumeclaims, statefulsets, jobs]
+        resources: [pods, pods/exec, pods/proxy, pods/portforward, pods/ephemeralcontainers, services, configmaps, persistentvolumeclaims, statefulsets, jobs]
         operations: ["*"]
   matchConditions:
     - name: by-the-operator

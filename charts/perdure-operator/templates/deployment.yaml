@@ -33,7 +33,7 @@ spec:
           labelSelector: { matchLabels: { app.kubernetes.io/name: perdure-operator } }
       containers:
         - name: operator
-          command: [perdure, operator, --webhook, "9443", --job-image, {{ include "perdure.image" . }}{{ if .Values.metrics }}, --metrics, "8080"{{ end }}]
+          command: [perdure, operator, --webhook, "9443", --job-image, {{ include "perdure.image" . }}{{ if .Values.metrics }}, --metrics, "8080"{{ end }}{{ range $name, $url := .Values.prometheus }}, --prometheus, {{ printf "%s=%s" $name $url | quote }}{{ end }}]
           ports:
             - { name: webhook, containerPort: 9443 }
             {{- if .Values.metrics }}

@@ -48,7 +48,7 @@ kind: ClusterRole
 metadata: { name: perdure-ask-members }
 rules:
   - apiGroups: [""]
-    resources: [pods/proxy, pods/exec]
+    resources: [pods/proxy, pods/exec, pods/portforward]
     verbs: [get, create]
   # To lend a shell to a database whose image has none.
   - apiGroups: [""]

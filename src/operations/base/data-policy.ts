@@ -1,5 +1,6 @@
 import { compareText, isRecord } from '../../base/json.ts';
 import type { KubeObject, ResourceId } from '../../schema/object.ts';
+import { type AnalysisSpec, type AnalysisStatus, analysisSpec } from './analysis.ts';
 import type { KnownData } from './member-facts.ts';
 import { type Params, type Reason, reason } from './reason.ts';
 import { type ScaleUpSpec, type ScaleUpStatus, scaleUpSpec } from './scale-up.ts';
@@ -92,7 +93,10 @@ export interface PolicySpec {
   readonly allowDowntime: boolean;
   /** If true, a leader may be restarted even if it would come back without its data. This suits a cache. */
   readonly allowDataLoss: boolean;
+  readonly analysis?: AnalysisSpec | undefined;
   readonly scaleUp?: ScaleUpSpec | undefined;
+  /** Present if renewed certificates are to be reloaded. */
+  readonly certificates?: { readonly restart: boolean } | undefined;
 }
 
 /** Permission to disrupt one member. A StatefulSet has one permit, and it is stored before the disruption starts. */
@@ -158,6 +162,17 @@ export interface RestartStatus extends DataCopy {
   /** The pod that had the data. */
   readonly uid: string;
   readonly phase: 'Kept' | 'PuttingBack' | 'Failed';
+}
+
+/** A member that does not present the certificate that its Secret has. */
+export interface Renewal {
+  readonly member: string;
+  /** Of the certificate in the Secret. */
+  readonly serial: string;
+  /** When the policy began to reload it. */
+  readonly since?: string;
+  /** The UID of the pod that was restarted for it. */
+  readonly restartedPod?: string;
 }
 
 /** Where a StatefulSet's data was last seen. The record outlives the StatefulSet, and applies while the claim exists. */
@@ -303,6 +318,8 @@ export interface PolicyStatus extends StoredReason {
   readonly locations?: readonly DataLocation[];
   readonly action?: ActionStatus;
   readonly scaleUp?: ScaleUpStatus;
+  readonly analysis?: AnalysisStatus;
+  readonly renewals?: readonly Renewal[];
   /** The profile's `afterRollout` is still to run. */
   readonly afterRolloutDue?: boolean;
   /** The profile in use, and the unit of its lags. */
@@ -368,6 +385,7 @@ export function policySpec(policy: KubeObject | undefined): PolicySpec {
   const given = isRecord(spec) ? spec : {};
   const rollout = isRecord(given.rollout) ? given.rollout : {};
   const services = (isRecord(given.services) ? given.services : {}) as PolicySpec['services'];
+  const certificates = isRecord(given.certificates) ? given.certificates : {};
   return {
     connection: isRecord(given.connection) ? given.connection : {},
     idleMs: typeof given.idleSeconds === 'number' ? given.idleSeconds * 1000 : undefined,
@@ -381,7 +399,9 @@ export function policySpec(policy: KubeObject | undefined): PolicySpec {
     pauseBeforeLeader: rollout.pauseBeforeLeader === true,
     allowDowntime: rollout.allowDowntime === true,
     allowDataLoss: rollout.allowDataLoss === true,
+    analysis: analysisSpec(rollout.analysis),
     scaleUp: scaleUpSpec(given.scaleUp),
+    certificates: certificates.reload === true ? { restart: certificates.restart !== false } : undefined,
   };
 }
 

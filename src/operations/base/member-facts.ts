@@ -143,6 +143,15 @@ export interface KnownData {
   readonly lost?: Reason & { readonly leader: string; readonly run?: string };
 }
 
+/** The certificate that a server presents, compared with those in its pod's Secrets. */
+export interface CertificateFacts {
+  readonly serial: string;
+  /** Present if a Secret has another one in its place. `hasKey` is null if the private key could not be checked. */
+  readonly renewed?: { readonly serial: string; readonly isValid: boolean; readonly hasKey: boolean | null };
+  /** The Secret was read from the API server, so the kubelet may not have updated its files yet. */
+  readonly mayLag?: boolean;
+}
+
 export interface Notice {
   readonly severity: 'blocking' | 'warning' | 'risk';
   readonly why: Reason;
@@ -195,6 +204,7 @@ export interface MemberFacts extends SafetyFacts {
   readonly notices?: readonly Notice[];
   /** Whether each topic behind the notices, such as `connections`, could be read. An unread one is not a problem. */
   readonly checked?: Readonly<Record<string, boolean>>;
+  readonly certificate?: CertificateFacts;
   /** The objects that make the member keep old log files, such as PostgreSQL's replication slots. */
   readonly retained?: readonly { readonly name: string; readonly bytes: number; readonly active: boolean }[];
   /** The server shows no sign that it has ever had a leader or a follower. */

@@ -29,6 +29,38 @@ const connection = object('How to reach the database. Whatever is omitted is dis
   }),
 });
 
+const metrics = listOf(
+  'Every series in the result of a query must be within its limits.',
+  {
+    name: text('How messages name the metric.', { maxLength: 63 }),
+    query: text('An instant query in PromQL.', { maxLength: 4096 }),
+    min: number('The lowest value that passes.'),
+    max: number('The highest value that passes.'),
+  },
+  ['name', 'query'],
+);
+
+const analysis = object(
+  "Prometheus queries that must stay within limits during each updated member's soak. They never hold an eviction.",
+  {
+    prometheus: text("The name that the operator's administrator has given to the Prometheus."),
+    metrics: {
+      ...metrics,
+      minItems: 1,
+      maxItems: 16,
+      'x-kubernetes-validations': [
+        { rule: 'self.all(m, has(m.min) || has(m.max))', message: 'each metric needs min or max' },
+      ],
+    },
+    initialDelaySeconds: integer('How long a member is healthy before the first measurement. Default 0.', {
+      minimum: 0,
+    }),
+    failureLimit: integer('How many measurements of one member may be out of limits. Default 0.', { minimum: 0 }),
+    maxAgeSeconds: integer('How old the newest sample behind a query may be. Default 120.', { minimum: 1 }),
+  },
+  { required: ['prometheus', 'metrics'] },
+);
+
 const spec = object('How the StatefulSet is rolled out, drained and scaled down.', {
   sets: strings(
     'The StatefulSets of the database, in the order in which they are updated. They share one permit. Default: the one with the name of the policy.',
@@ -73,6 +105,11 @@ const spec = object('How the StatefulSet is rolled out, drained and scaled down.
       'Continue even if writes must stop for a while, because the quorum is lost or no switchover is possible.',
     ),
     allowDataLoss: flag('Allow the restart of a leader that would come back without its data, as suits a cache.'),
+    analysis,
+  }),
+  certificates: object("What happens when a certificate in one of the pod's Secrets is renewed.", {
+    reload: flag('Make the server reload it, and check that it is presented to clients.'),
+    restart: flag('Restart a member, through the gates of an eviction, if a reload has no effect. Default true.'),
   }),
   scaleUp: object(
     'What happens to the pods that a scale-up adds. For etcd, MongoDB, Redis Cluster, Kafka and Cassandra.',
@@ -241,6 +278,29 @@ const status = observedStatus('What the policy is doing.', {
       since: time('When it started.'),
       ...lastStep,
     }),
+  }),
+  analysis: object('The judging of the member that was updated last. It ends when its metrics have passed.', {
+    member: text('The name of the pod.'),
+    revision: text('The revision that it was updated to.'),
+    healthySince: time('When it became healthy.'),
+    passingSince: time('The start of the present run of good measurements.'),
+    measuredAt: time('The last good measurement.'),
+    failures: integer('How many measurements were out of limits.'),
+    values: listOf("Each metric's last value that was closest to a limit, or furthest beyond it.", {
+      name: text('The name of the metric.'),
+      value: number('The value.'),
+    }),
+    breach: object('The measurement that holds this revision for good.', {
+      name: text('The name of the metric.'),
+      value: number('Its value.'),
+      limit: number('The limit that it passed.'),
+    }),
+  }),
+  renewals: listOf('The members that do not present the certificate that their Secret has.', {
+    member: text('The name of the pod.'),
+    serial: text('The serial number of the certificate in the Secret.'),
+    since: time('When the policy began to reload it.'),
+    restartedPod: text('The UID of the pod that was restarted for it.'),
   }),
   afterRolloutDue: flag("Whether the profile's afterRollout is still to run."),
   profile: text('The profile that the members were last queried with.'),

@@ -8,6 +8,7 @@ import type { MigrationDriver } from './migration-driver.ts';
 import type { DataProfile } from './profile.ts';
 import type { RestartDriver } from './restart/driver.ts';
 import type { Symptoms } from './service.ts';
+import type { TlsDriver } from './tls-driver.ts';
 import type { UpgradeDriver } from './upgrade-driver.ts';
 import type { ReleaseRules } from './upgrade-paths.ts';
 
@@ -77,6 +78,7 @@ export interface Database {
   readonly manager?: DataProfile;
   /** Applies to `profile` and all `variants`. */
   readonly symptoms?: Symptoms;
+  readonly tls?: TlsDriver;
   /** What `perdure simulate` assumes about failover in a StatefulSet that uses `profile`. */
   readonly failover?: FailoverAssumptions;
 }

@@ -1,6 +1,7 @@
 export type { MemberFacts, SetDataFacts } from '../base/member-facts.ts';
 export { PROFILES } from '../databases/index.ts';
 export type { DataProfile, Request } from '../databases/profile.ts';
+export { withCertificatesRead } from './certificates/read.ts';
 export { commandIn } from './command.ts';
 export { withHistory } from './history.ts';
 export { credentialsIn, profilesIn, runningOf } from './in-cluster.ts';

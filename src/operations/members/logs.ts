@@ -46,7 +46,7 @@ function summaryOf(text: string, { line: form, log }: Symptoms): LogSummary {
 }
 
 /** On a lost node, a pod is marked unready while its containers still look ready. Reading its log would time out. */
-const seemsLost = (pod: Pod): boolean =>
+export const seemsLost = (pod: Pod): boolean =>
   !isReady(pod) && (pod.status.containerStatuses ?? []).every(({ ready }) => ready);
 
 /** Reads the recent log of each member's database container, with one request each. It never rejects. */

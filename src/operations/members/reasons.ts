@@ -90,6 +90,8 @@ export const clients = reasons({
   CertificateExpired: (p: Member & { time?: string }) =>
     `the certificate of ${p.member} ${p.time === undefined ? 'has expired' : `expired at ${p.time}`}, so clients that verify it cannot connect`,
   CertificateExpiring: (p: Dated) => `the certificate of ${p.member} expires at ${p.time}`,
+  CertificateNotReloaded: (p: Member & { served: string; renewed: string }) =>
+    `${p.member} still presents the certificate ${p.served}, although its Secret has ${p.renewed}. Reload or restart the server, or set certificates.reload in its DataPolicy`,
   CertificateRejected: (p: Dated) => `a client rejected the certificate of ${p.member} as expired at ${p.time}`,
   TransactionIdsLow: (p: Member & { database: string }) =>
     `database ${p.database} on ${p.member} is running out of transaction IDs, and will then refuse writes`,

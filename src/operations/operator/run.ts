@@ -41,6 +41,8 @@ export interface OperatorOptions {
    * Set it if `jobImage` is a plain Node.js image, so that the Jobs can load Perdure from them.
    */
   readonly jobPackage?: string | undefined;
+  /** The Prometheus servers that a rollout's analysis may query: base URLs by name. Default: none. */
+  readonly prometheus?: Readonly<Record<string, string>> | undefined;
   /** The holder identity in the Lease, unique among the replicas. Default: the host name and a UUID. */
   readonly identity?: string;
   /** How messages name the cluster. */
@@ -93,6 +95,7 @@ export async function runOperator(options: OperatorOptions): Promise<void> {
         servesWebhook: webhookPort !== undefined,
         jobImage: options.jobImage,
         jobPackage: options.jobPackage,
+        prometheus: options.prometheus,
         onStale,
       });
     },

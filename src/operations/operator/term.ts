@@ -4,6 +4,7 @@ import { compactSource } from '../../client/compact-source.ts';
 import type { PodExec } from '../../client/exec.ts';
 import { Informer } from '../../client/informer.ts';
 import { InformerFactory } from '../../client/informer-factory.ts';
+import { hasPorts } from '../../client/port-forward.ts';
 import type { DataPolicy } from '../base/data-policy.ts';
 import { claimKeeper } from '../custody/left-claims.ts';
 import { startGrowth } from '../growth/controller.ts';
@@ -54,6 +55,7 @@ export function startTerm(options: TermOptions): Pick<DataPolicies, 'stop' | 'wr
     informers,
     queryTransport,
     keepClaims: claimKeeper({ client, clock }),
+    ports: hasPorts(client) ? client : undefined,
   });
   policies.start().catch((error: unknown) => onError('controller', error));
   const schedules = startSchedules({ ...options, informers });

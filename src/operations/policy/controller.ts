@@ -1,10 +1,12 @@
 import { deepEqual } from '../../base/json.ts';
 import type { MetricsText } from '../../base/prometheus.ts';
+import type { Client } from '../../client/client.ts';
 import type { EventRecorders } from '../../client/events.ts';
 import type { PodLogs } from '../../client/exec.ts';
 import type { Informer } from '../../client/informer.ts';
 import type { InformerFactory } from '../../client/informer-factory.ts';
 import { keyOf, splitKey } from '../../client/meta.ts';
+import type { PodPorts } from '../../client/port-forward.ts';
 import { STATEFUL_SETS } from '../../client/resources.ts';
 import type { WorkQueue } from '../../client/work-queue.ts';
 import type { KubeObject } from '../../schema/object.ts';
@@ -16,11 +18,16 @@ import {
   type Phase,
   setsOf,
 } from '../base/data-policy.ts';
+import type { PrometheusServers } from '../base/prometheus-servers.ts';
 import type { Reason } from '../base/reason.ts';
 import { reconcileQueue } from '../base/reconcile-queue.ts';
 import type { MemberTransport } from '../members/index.ts';
 import { withLogFindings } from '../members/logs.ts';
+import { withMeasurements } from './analysis/measure.ts';
+import { prometheusClient } from './analysis/prometheus.ts';
 import { cachedReads } from './cached-reads.ts';
+import { renewedPods } from './certificates/decide.ts';
+import { RecentCertificates } from './certificates/recent.ts';
 import { whyContested, whyMixed } from './conflicts.ts';
 import { DatabaseClient, type DatabaseClientOptions } from './database-client.ts';
 import { decide, needsAnswers } from './decide.ts';
@@ -71,6 +78,10 @@ export interface DataPoliciesOptions extends DatabaseClientOptions {
   readonly informers: InformerFactory;
   /** Reads the members' logs. Default: they are not examined. */
   readonly logs?: Partial<PodLogs>;
+  /** Connects to the members' ports. Default: their certificates are not examined. */
+  readonly ports?: (Client & PodPorts) | undefined;
+  /** The only servers that a rollout's analysis may query. */
+  readonly prometheus?: PrometheusServers | undefined;
   /** Replaces `transport` for queries, but not for actions. */
   readonly queryTransport?: MemberTransport;
   /** Default: the claims that a scale-down left cannot be set aside. */
@@ -94,6 +105,7 @@ export class DataPolicies {
   readonly #executor: Executor;
   readonly #cached: PolicyReader;
   readonly #logs: RecentLogs | undefined;
+  readonly #certificates: RecentCertificates | undefined;
   readonly #queries: QueryTimes;
   /** The `inputsOf` of each policy whose last reconciliation found nothing to do. */
   readonly #idle = new Map<string, string>();
@@ -110,6 +122,7 @@ export class DataPolicies {
       client: cachedReads(options.client, options.informers, options.clock),
     });
     this.#logs = options.logs && new RecentLogs(options.logs, options.clock);
+    this.#certificates = options.ports && new RecentCertificates(options.ports, options.clock, options.transport);
     this.#queries = new QueryTimes(options.clock);
     this.#database = new DatabaseClient({ ...options, transport: options.queryTransport ?? options.transport });
     this.#executor = new Executor({
@@ -203,6 +216,7 @@ export class DataPolicies {
       this.#queries.forget(key);
       throw error;
     });
+    if (!isIdle(found.snapshot)) return 1;
     this.#idle.set(key, inputs);
     return Math.max(found.snapshot.spec.observeMs, this.#queries.untilIdleQuery(key, found.snapshot));
   }
@@ -214,6 +228,7 @@ export class DataPolicies {
     if (policy === null || !setsOf(policy).includes(name)) await this.#release(namespace, name);
     if (policy === null) {
       this.#logs?.forget(key);
+      this.#certificates?.forget(key);
       this.#queries.forget(key);
       return undefined;
     }
@@ -325,11 +340,14 @@ export class DataPolicies {
 
   /** Decides, and decides again if the step that it chose depends on further facts. */
   async #decide(found: Observation): Promise<Decision> {
-    const snapshot = await withScaleUpFacts(this.#options.client, this.#database, found);
+    const { client, clock, prometheus = {} } = this.#options;
+    const facts = await withScaleUpFacts(client, this.#database, found);
+    const snapshot = await withMeasurements(facts, prometheusClient(prometheus, clock));
     const draft = decide(snapshot);
     if (draft.switchover !== undefined) return decide(await this.#reader.withCordons(snapshot));
     const permit = newPermit(draft, snapshot);
-    if (permit?.reason !== 'Update') return draft;
+    const restarts = permit?.reason === 'Update' || (permit?.reason === 'Stop' && draft.remove !== undefined);
+    if (permit === undefined || !restarts) return draft;
     const nextStart = await whyNextStartDiffers(this.#database, found, permit.member);
     return nextStart === null ? draft : decide({ ...snapshot, nextStart });
   }
@@ -338,10 +356,13 @@ export class DataPolicies {
     const { client, clock, onError } = this.#options;
     const startedAt = clock.monotonic();
     const answers = await this.#database.query(before);
-    const data = answers && this.#logs ? withLogFindings(answers, await this.#logs.of(before)) : answers;
+    const logged = answers && this.#logs ? withLogFindings(answers, await this.#logs.of(before)) : answers;
+    const data = logged && this.#certificates ? await this.#certificates.addTo(logged, before) : logged;
     const { facts } = before.snapshot;
     const next = facts.condemned[0] ?? outdatedOf(facts).at(-1)?.pod;
-    const target = await this.#reader.withRenewal(await this.#reader.withClaimsOf(next, before));
+    let checked = before;
+    for (const pod of [next, ...renewedPods(before.snapshot)]) checked = await this.#reader.withClaimsOf(pod, checked);
+    const target = await this.#reader.withRenewal(checked);
     const answered = withAnswers(target.snapshot, data, clock.now());
     // The gates do not depend on the locations, and the next query tries again.
     const snapshot = await withLocations(client, answered).catch((error: unknown) => {

@@ -10,6 +10,7 @@ import type { ScaleUpActionName } from '../base/scale-up.ts';
 import { shortened } from '../base/text.ts';
 import type { Session, Step } from '../databases/driver.ts';
 import type { ScaleUpDriver, ScaleUpStep, ScaleUpTask } from '../databases/scale-up-driver.ts';
+import { tlsDriverOf } from '../members/certificates/read.ts';
 import { NOT_RUNNING, UNKNOWN } from '../members/facts.ts';
 import { managerOf, managerProfileOf, whyManagerFails } from '../members/failover-manager.ts';
 import {
@@ -118,6 +119,18 @@ export class DatabaseClient {
     const peer = session.members.find(({ name }) => name === member);
     if (peer === undefined) throw new Error(`${member} is not running`);
     return session.exec(peer, command, timeoutMs === undefined ? {} : { timeoutMs });
+  }
+
+  /** Returns the error message, if any. Only a handshake shows whether it took effect. */
+  async reloadCertificate(target: Target, member: string): Promise<string | undefined> {
+    const profile = target.snapshot.profile!;
+    const session = await openSession(this.#access(target, profile), 'action');
+    const peer = session.members.find(({ name }) => name === member);
+    const reloaded = peer && tlsDriverOf(profile.name)?.reload?.(session, peer);
+    return reloaded?.then(
+      () => undefined,
+      (error: Error) => shortened(error.message),
+    );
   }
 
   requestSwitchover(target: Target, { from, to, id = to, exact }: Switchover): Promise<string | undefined> {

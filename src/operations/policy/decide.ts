@@ -7,6 +7,8 @@ import { whyDataLost } from '../members/history.ts';
 import { hasAction } from '../members/query.ts';
 import { checkAction } from './action-state.ts';
 import { afterRollout, awaitAction, prepare } from './actions.ts';
+import { type AnalysisState, analysisFor, awaitAnalysis, checkAnalysis, whyUnmeasurable } from './analysis/judge.ts';
+import { isRenewalDue, withRenewals } from './certificates/decide.ts';
 import { withoutProfile } from './data-gates.ts';
 import {
   type Decision,
@@ -41,7 +43,8 @@ export function needsAnswers(snapshot: ObjectSnapshot): boolean {
   if (isStopped(snapshot)) return status.permit !== undefined;
   const isDue = outdatedOf(facts).length + facts.condemned.length > 0 || status.afterRolloutDue === true;
   const isUnderWay = (status.permit ?? status.action ?? status.restart) !== undefined;
-  return isUnderWay || isScaleUpDue(snapshot) || (!spec.paused && !facts.onDelete && isDue);
+  const isRolling = !spec.paused && !facts.onDelete && (isDue || status.analysis !== undefined);
+  return isUnderWay || isRolling || isScaleUpDue(snapshot) || isRenewalDue(snapshot);
 }
 
 /**
@@ -51,21 +54,25 @@ export function needsAnswers(snapshot: ObjectSnapshot): boolean {
  * Between rollouts, the StatefulSet's partition is kept above all members, so that none is updated. To update a member,
  * the policy lowers the partition to that member.
  */
-export const decide = (snapshot: PolicySnapshot): Decision => withScaleUp(decideOnMembers(snapshot), snapshot);
+export const decide = (snapshot: PolicySnapshot): Decision =>
+  withRenewals(withScaleUp(decideOnMembers(snapshot), snapshot), snapshot);
 
 function decideOnMembers(snapshot: PolicySnapshot): Decision {
   if (snapshot.override === END_PERMIT) return withoutPermit(snapshot);
   const state = checkPermit(snapshot);
-  const { overrideUsed, events, ...ongoing } = checkAction(snapshot, state.permit);
+  const { overrideUsed: endsAction, events, ...ongoing } = checkAction(snapshot, state.permit);
+  const judged = checkAnalysis(snapshot);
+  const overrideUsed = endsAction ?? judged.overrideUsed;
   const isIdle = (ongoing.permit ?? ongoing.action ?? snapshot.status.restart) === undefined;
   const base: DecisionBase = {
     ...ongoing,
-    events: [...events, ...state.events],
+    ...(snapshot.status.analysis && { analysis: judged.analysis ?? null }),
+    events: [...events, ...state.events, ...judged.events],
     ...(isIdle ? {} : { requeueMs: requeueMs(ongoing.permit, snapshot) }),
   };
   const next = overrideUsed
-    ? { ...nextStep({ ...snapshot, override: undefined }, state, base), overrideUsed }
-    : nextStep(snapshot, state, base);
+    ? { ...nextStep({ ...snapshot, override: undefined }, state, judged, base), overrideUsed }
+    : nextStep(snapshot, state, judged, base);
   const decision = withAcceptedData(withSafePartition(withWayOut(next, state, snapshot), snapshot), snapshot);
   // A user may override the gates while other members are down. The permit then lists those members in `beside`, and
   // the policy must keep waiting for them to recover. So copy that list to the decision's permit. If the decision has
@@ -128,7 +135,7 @@ function withSafePartition(decision: Decision, { facts, spec }: PolicySnapshot):
   return facts.partition < partition ? { ...decision, partition } : decision;
 }
 
-function nextStep(snapshot: PolicySnapshot, state: PermitState, idle: DecisionBase): Decision {
+function nextStep(snapshot: PolicySnapshot, state: PermitState, judged: AnalysisState, idle: DecisionBase): Decision {
   const { facts, spec, status } = snapshot;
   const { permit, events } = idle;
   const { partition, currentRevision, updateRevision: revision } = facts;
@@ -158,6 +165,11 @@ function nextStep(snapshot: PolicySnapshot, state: PermitState, idle: DecisionBa
   const scaling = forget(snapshot, busy) ?? scaleDown(snapshot, state, busy);
   if (scaling !== null) return scaling;
   const outdated = outdatedOf(facts);
+  // A member that is still recovering is the better explanation, unless its metrics have already failed.
+  const isRecovering = (permit ?? idle.action?.member) !== undefined && judged.isHeld !== true;
+  const isOverridden = snapshot.override !== undefined && snapshot.override === outdated.at(-1)?.name;
+  const watching = isRecovering || isOverridden ? null : awaitAnalysis(judged, snapshot, idle);
+  if (watching !== null) return watching;
   if (outdated.length === 0) return finish(snapshot, idle, state);
   const starts = status.revision !== revision;
   const base: DecisionBase = {
@@ -201,6 +213,7 @@ function update(next: Member, snapshot: PolicySnapshot, given: DecisionBase): De
     ...updating,
     permit: permitFor(name, pod, 'Update', snapshot),
     step: false,
+    ...(snapshot.spec.analysis && { analysis: analysisFor(next, snapshot) }),
     ...(hasAction(snapshot.profile, 'afterRollout') && { afterRolloutDue: true }),
     // Drop an unfinished `afterRollout`; it starts over after this rollout.
     ...(given.action?.name === 'afterRollout' && { action: undefined }),
@@ -214,7 +227,7 @@ function update(next: Member, snapshot: PolicySnapshot, given: DecisionBase): De
       overrideUsed: true,
       events: [...base.events, about(name, progress.UpdateOverridden({ member: name }))],
     };
-  const closed = updateGate(next, snapshot);
+  const closed = whyUnmeasurable(snapshot) ?? updateGate(next, snapshot);
   if (closed === null) return prepare(pod, snapshot, base) ?? approved;
   return isSwitchover(closed) ? switchingOver(closed, base) : held(name, 'Update', closed, snapshot, base);
 }

@@ -1,6 +1,7 @@
 import { parseTime, rfc3339 } from '../../base/time.ts';
+import type { AnalysisStatus } from '../base/analysis.ts';
 import { kubectl } from '../base/commands.ts';
-import { type ActionStatus, OVERRIDE_ANNOTATION, type Permit, type Phase } from '../base/data-policy.ts';
+import { type ActionStatus, OVERRIDE_ANNOTATION, type Permit, type Phase, type Renewal } from '../base/data-policy.ts';
 import { isReady } from '../base/facts/pod-facts.ts';
 import type { SetFacts } from '../base/facts/set-facts.ts';
 import type { Pod } from '../base/observed.ts';
@@ -27,6 +28,12 @@ export interface Decision {
   readonly scaleUp?: ScaleUpStatus | null;
   /** Run the next step of the scale-up's action. */
   readonly scaleUpStep?: boolean;
+  /** Undefined keeps the stored value, and null removes it. */
+  readonly analysis?: AnalysisStatus | null;
+  /** Undefined keeps the stored value. */
+  readonly renewals?: readonly Renewal[];
+  /** The members that are to reload their certificates. */
+  readonly reload?: readonly string[];
   /** New timeline entries. */
   readonly events: readonly Statement[];
   /** The partition to write to the StatefulSet. */
@@ -64,7 +71,7 @@ export interface Switchover {
 /** The fields that every outcome of a decision shares. */
 export type DecisionBase = Pick<
   Decision,
-  'permit' | 'action' | 'step' | 'afterRolloutDue' | 'events' | 'requeueMs' | 'revision'
+  'permit' | 'action' | 'step' | 'afterRolloutDue' | 'analysis' | 'events' | 'requeueMs' | 'revision'
 >;
 
 /** The result of a safety check (gate): null if it passes, a switchover that would make it pass, or why it fails. */

@@ -8,7 +8,7 @@ import { type Decision, newPermit, type Switchover, switchoverFailed } from './d
 import { beginRestart, followRestart, withRestart } from './leader-restart.ts';
 import { ownsPartitionField, recordedPartition, writePartition } from './partition.ts';
 import { objectOf, PolicyReader, type PolicyTarget } from './reader.ts';
-import { about, progress, type Statement } from './reasons.ts';
+import { about, certificates, progress, type Statement } from './reasons.ts';
 import { ROLE_LABEL, roleChanges } from './roles.ts';
 import { type KeepClaims, runScaleUpStep } from './scale-up/run.ts';
 import { governedSets, waitingPartition } from './sets.ts';
@@ -74,6 +74,11 @@ export class Executor {
       const { member, by } = forget;
       const error = await this.#database.request(found, 'forget', by, { leaving: member });
       if (error !== undefined) await this.#warn(found, about(member, progress.ForgetFailed({ member, by, error })));
+    }
+    for (const member of decision.reload ?? []) {
+      const error = await this.#database.reloadCertificate(found, member);
+      if (error !== undefined)
+        await this.#warn(found, about(member, certificates.CertificateReloadFailed({ member, error })));
     }
     if (step === true && action !== undefined) await this.#step(found, action);
     if (decision.scaleUpStep === true) await this.#scaleUpStep(found, next);

@@ -1,6 +1,12 @@
 import type { MetricLabels, MetricsText } from '../../base/prometheus.ts';
 import { parseTime } from '../../base/time.ts';
-import { type DataPolicy, HEALTH_STATES, type MemberStatus, type PolicyStatus } from '../base/data-policy.ts';
+import {
+  type ActionStatus,
+  type DataPolicy,
+  HEALTH_STATES,
+  type MemberStatus,
+  type PolicyStatus,
+} from '../base/data-policy.ts';
 
 /** The labels and value of a sample. An undefined value is not written, so that unknown is never taken for 0. */
 type Sample = readonly [MetricLabels, number | boolean | undefined];
@@ -15,6 +21,13 @@ const ofMembers =
       const [labels, value] = sample(member, status);
       return [{ pod: member.name, ...labels }, value];
     });
+
+const ofActions =
+  (value: (action: ActionStatus<string>) => number | undefined): Samples =>
+  ({ action, scaleUp }) =>
+    [action, scaleUp?.action].flatMap((each) =>
+      each === undefined ? [] : [[{ action: each.name, pod: each.member ?? '' }, value(each)] as const],
+    );
 
 const lag = (field: 'lagReceived' | 'lagApplied'): Samples =>
   ofMembers((member, { unit = '' }) => [{ unit }, member[field]]);
@@ -49,13 +62,12 @@ const GAUGES: readonly (readonly [string, string, Samples])[] = [
   [
     'policy_action_start_time_seconds',
     'When the long action in progress started.',
-    ({ action }) =>
-      action ? [[{ action: action.name, pod: action.member ?? '' }, parseTime(action.since) / 1000]] : [],
+    ofActions(({ since }) => parseTime(since) / 1000),
   ],
   [
     'policy_action_remaining',
     'Partitions, shards or slots that the long action has left.',
-    ({ action }) => (action ? [[{ action: action.name, pod: action.member ?? '' }, action.remaining]] : []),
+    ofActions(({ remaining }) => remaining),
   ],
   [
     'policy_last_failover_time_seconds',
@@ -77,6 +89,14 @@ const GAUGES: readonly (readonly [string, string, Samples])[] = [
     'member_may_stop',
     'Whether the member could stop without losing data or the quorum.',
     ofMembers(({ mayStop }) => [{}, mayStop]),
+  ],
+  [
+    'member_certificate_outdated',
+    'Present while the member presents another certificate than its Secret has.',
+    ({ health }) =>
+      (health?.problems ?? [])
+        .filter(({ reason }) => reason === 'CertificateNotReloaded')
+        .map(({ member: pod = '' }) => [{ pod }, 1]),
   ],
   ['member_lag_received', "How much of the leader's log the member has not received.", lag('lagReceived')],
   ['member_lag_applied', "How much of the leader's log the member has not applied.", lag('lagApplied')],

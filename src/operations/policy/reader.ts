@@ -138,7 +138,9 @@ export class PolicyReader {
       ),
     );
     const [why] = (await Promise.all(risks)).flat();
-    return why === undefined ? target : { ...target, snapshot: { ...target.snapshot, claimsAtRisk: { [name]: why } } };
+    return why === undefined
+      ? target
+      : { ...target, snapshot: { ...target.snapshot, claimsAtRisk: { ...target.snapshot.claimsAtRisk, [name]: why } } };
   }
 
   /** Adds the members' cordoned nodes to a snapshot. A node that cannot be read is omitted, because this only ranks. */

@@ -233,6 +233,53 @@ export const progress = reasons({
   MemberRecovered: (p: Member) => `${p.member} is healthy again`,
 });
 
+type Measured = { name: string; value: number; limit: number };
+const beyond = ({ name, value, limit }: Measured): string =>
+  `${name} is ${Number(Number(value).toPrecision(4))}, ${value > limit ? 'above' : 'below'} its limit of ${limit}`;
+
+/** The analysis of a rollout. `name` is that of a metric. */
+export const metrics = reasons({
+  AnalysisDelayed: (p: Member & { initialDelayMs: number }) =>
+    `the metrics are judged once ${p.member} has been healthy for ${p.initialDelayMs / 1000} s`,
+  AwaitingSample: (p: Member & { name: string }) => `${p.name} has no sample since ${p.member} became healthy`,
+  WatchingMetrics: (p: Member & { soakMs: number }) =>
+    `${p.member} is updated, and the metrics must stay within their limits for ${p.soakMs / 1000} s`,
+  MetricsPassed: (p: Member) => `the metrics stayed within their limits after the update of ${p.member}`,
+  MetricOutOfLimit: (p: Measured) => `${beyond(p)}, which failureLimit still tolerates`,
+  MetricBreached: (p: Member & Measured) =>
+    `after the update of ${p.member}, ${beyond(p)}. Undo the rollout, or roll out a fix`,
+  MetricMissing: (p: { name: string; member?: string }) =>
+    p.member === undefined
+      ? `${p.name} has no value. Check its query, and that there is traffic`
+      : `${p.name} has series for the other members, but none for ${p.member}. Check that Prometheus scrapes it`,
+  MetricStale: (p: { name: string; ageMs: number }) =>
+    `the newest sample of ${p.name} is ${Math.round(p.ageMs / 1000)} s old. Check that Prometheus still scrapes it`,
+  MetricQueryFailed: (p: { name: string; error: string }) => `${p.name} cannot be queried: ${p.error}`,
+  AnalysisOverridden: (p: Member) => `stopped judging the metrics of ${p.member} by override`,
+});
+
+/** The renewal of certificates. */
+export const certificates = reasons({
+  ReloadingCertificate: (p: Member) => `waiting for ${p.member} to present its renewed certificate`,
+  CertificateReloadFailed: (p: Member & { error: string }) =>
+    `${p.member} could not reload its certificate: ${p.error}`,
+  RestartingForCertificate: (p: Member) => `restarting ${p.member} for its renewed certificate`,
+  CertificateRestartHeld: (p: Member & { cause: { message: string } }) =>
+    `cannot restart ${p.member} for its renewed certificate: ${p.cause.message}`,
+  CertificateServed: (p: Member & { serial: string }) => `${p.member} presents the certificate ${p.serial}`,
+  CertificateUnread: (p: Member) => `the certificate that ${p.member} presents could not be read`,
+  RenewedCertificateNotValid: (p: Member) =>
+    `the certificate in the Secret of ${p.member} has expired or is not valid yet, so it is not loaded`,
+  RenewedKeyMismatch: (p: Member) =>
+    `the certificate in the Secret of ${p.member} does not match its private key, so it is not loaded`,
+  RenewedKeyUnchecked: (p: Member) =>
+    `${p.member} is the only member, and needs a restart for a certificate whose private key could not be checked. Override to restart it`,
+  CertificateNeedsRestart: (p: Member) =>
+    `${p.member} needs a restart for its renewed certificate, and certificates.restart is false`,
+  RestartKeptCertificate: (p: Member) =>
+    `${p.member} presents its old certificate even after a restart. Check which files its server reads`,
+});
+
 /** Keeps the code of a reason, and adds context to its text. */
 const inContext = (why: Reason, params: Reason['params'], text: string): Reason =>
   reason(why.reason, { ...why.params, ...params }, () => text);

@@ -7,6 +7,7 @@ import type { Reason } from '../base/reason.ts';
 import type { DataProfile } from '../databases/profile.ts';
 import { whyNotHealthy } from '../members/health.ts';
 import { containerFor } from '../members/select.ts';
+import type { Measurement } from './analysis/judge.ts';
 import { health, type Statement } from './reasons.ts';
 import type { ScaleUpFacts } from './scale-up/roster.ts';
 
@@ -52,6 +53,8 @@ export interface PolicySnapshot extends ObjectSnapshot {
   /** What `whyNextStartDiffers` found for the member that is next to be updated. */
   readonly nextStart?: Reason;
   readonly scaleUp?: ScaleUpFacts;
+  /** One for each metric of the analysis, if they were due. */
+  readonly measurements?: readonly Measurement[];
   /** The leader changes that were detected in `data`. They have already been added to `status.timeline`. */
   readonly changes?: readonly Statement[];
 }

@@ -13,6 +13,7 @@ import type { SetDataFacts } from '../base/member-facts.ts';
 import type { Reason } from '../base/reason.ts';
 import { whyDataLost, withHistory, withLossAccepted } from '../members/history.ts';
 import { approvalOf } from './approval.ts';
+import { renewalsAfter } from './certificates/decide.ts';
 import { type Decision, overrideCommand } from './decision.ts';
 import { leadersAfter } from './failovers.ts';
 import { formatBarrier } from './format-barrier.ts';
@@ -82,12 +83,15 @@ export function withAnswers(objects: ObjectSnapshot, answers: SetDataFacts | nul
   const snapshot: PolicySnapshot = { ...withPartnersOf(data, objects), profile, data, now };
   const { leaders, events } = leadersAfter(snapshot.status, data);
   const loss = objects.status.history?.some(({ lost }) => lost) ? null : whyDataLost(data);
-  const changes =
-    loss === null ? events : [...events, about(objects.facts.name, loss, overrideCommand(objects, ACCEPT_DATA))];
+  const { renewals, events: served } = renewalsAfter(snapshot);
+  const losses = loss === null ? [] : [about(objects.facts.name, loss, overrideCommand(objects, ACCEPT_DATA))];
+  const changes = [...events, ...losses, ...served];
+  const { renewals: _, ...before } = snapshot.status;
   const leader = snapshot.spec.labelRoles ? leaderAfter(snapshot.status.leader, data) : undefined;
   const formats = learnedFormats(snapshot);
   const learned = {
     ...(formats.length > 0 && { formats }),
+    ...(renewals.length > 0 && { renewals }),
     members: membersAfter(snapshot, data),
     ...{ profile: data.profile, unit: data.unit },
     ...(leader && { leader }),
@@ -98,7 +102,7 @@ export function withAnswers(objects: ObjectSnapshot, answers: SetDataFacts | nul
   return {
     ...snapshot,
     changes,
-    status: withHealth({ ...snapshot.status, ...learned }, healthAfter(snapshot, data), now),
+    status: withHealth({ ...before, ...learned }, healthAfter(snapshot, data), now),
   };
 }
 
@@ -205,9 +209,10 @@ export function statusAfter(snapshot: PolicySnapshot, decision: Decision): Polic
     formats = [],
     timeline: ___,
     scaleUp: storedScaleUp,
+    analysis: storedAnalysis,
     ...kept
   } = status;
-  const { scaleUp = storedScaleUp } = decision;
+  const { scaleUp = storedScaleUp, analysis = storedAnalysis, renewals } = decision;
   const isSameStep = revision === status.revision && (permit === undefined || switchover !== undefined);
   const switchovers = (isSameStep ? handOvers : 0) + (switchover === undefined ? 0 : 1);
   const timeline = withEvents(status, events, now);
@@ -222,6 +227,8 @@ export function statusAfter(snapshot: PolicySnapshot, decision: Decision): Polic
     ...(isNew && { approval: approvalOf(permit, snapshot) }),
     ...(action === undefined ? {} : { action }),
     ...(scaleUp && { scaleUp }),
+    ...(analysis && { analysis }),
+    ...(renewals && { renewals }),
     ...((decision.afterRolloutDue ?? afterRolloutDue) === true && { afterRolloutDue: true }),
     ...(switchovers === 0 ? {} : { handOvers: switchovers }),
     ...(members === undefined || isStopped(snapshot) ? {} : { members }),

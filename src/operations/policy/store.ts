@@ -22,7 +22,7 @@ export class OutdatedCrd extends Error {
 }
 
 /** If an outdated CRD pruned one of these, a restarted controller could not finish or undo what it had begun. */
-const ESSENTIAL = ['action', 'scaleUp'] as const;
+const ESSENTIAL = ['action', 'scaleUp', 'analysis', 'renewals'] as const;
 
 /**
  * Removes the override annotation if it was used, and then stores the status. Both writes carry a resourceVersion. If

@@ -63,6 +63,8 @@ export function clientFixes(
     case 'CertificateExpiring':
     case 'CertificateRejected':
       return [fix('renew the certificate, and make the server reload it', shell)];
+    case 'CertificateNotReloaded':
+      return [fix('make the server reload its certificate, or restart it if it has a copy of the file', shell)];
     case 'TransactionIdsLow':
       return [fix(`end any old transactions, and run VACUUM in database ${database} on the leader`, shell)];
     case 'CollationMismatch':

@@ -1,3 +1,4 @@
+import { hasPorts } from '../../client/port-forward.ts';
 import { type Context, unlessCancelled } from '../base/context.ts';
 import { policyFor } from '../base/data-policy.ts';
 import type { SetDataFacts } from '../base/member-facts.ts';
@@ -7,7 +8,7 @@ import { World } from '../base/world.ts';
 import { managerOf } from '../members/failover-manager.ts';
 import { runningOf } from '../members/in-cluster.ts';
 import { findInitLogin, hasAnswer, type LoginSecret } from '../members/init-login.ts';
-import { querySet } from '../members/query-set.ts';
+import { accessTo, querySet } from '../members/query-set.ts';
 import { allWithProfile, recognize } from '../members/recognize.ts';
 import { hasProfile, unqueried } from './coverage.ts';
 import { extended } from './observe.ts';
@@ -32,6 +33,12 @@ async function queryWithLogin(
   return hasPolicy(set, observed) ? data : ((await findInitLogin(context.client, set, data, query))?.data ?? data);
 }
 
+async function withCertificates(data: SetDataFacts, set: StatefulSet, observed: Observed, context: Context) {
+  const found = await accessTo(subjectOf('StatefulSet', set), observed, context);
+  const { withCertificatesRead } = await import('../members/index.ts');
+  return found === undefined ? data : withCertificatesRead(data, found.access, context);
+}
+
 /** Adds what the members of these StatefulSets report. */
 export async function withReports(
   observed: Observed,
@@ -43,7 +50,8 @@ export async function withReports(
   const before = new World(observed, context.clock.now());
   const query = async (set: StatefulSet): Promise<SetDataFacts | undefined> => {
     const known = await queryWithLogin(set, observed, context);
-    if (known !== undefined || hasProfile(set, before)) return known;
+    if (known !== undefined) return hasPorts(context.client) ? withCertificates(known, set, observed, context) : known;
+    if (hasProfile(set, before)) return undefined;
     const found = await recognize(context, set, runningOf(set, observed.pods));
     if (found === undefined) return undefined;
     recognized[keyOf(set)] = found;

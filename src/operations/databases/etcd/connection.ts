@@ -50,7 +50,9 @@ export const isSet = (container: Container, flag: string): boolean =>
 /** One of a member's settings. A reference that the pod spec does not resolve stays as it is. */
 export function expandedSetting(member: Peer, flag: string): string | undefined {
   const value = settingOf(member.container, flag);
-  return value && expanded(value, member);
+  if (value !== undefined) return expanded(value, member);
+  const field = expanded(`$${nameOf('ETCD', flag)}`, member);
+  return field.includes('$') ? undefined : field;
 }
 
 /**

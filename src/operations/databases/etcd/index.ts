@@ -24,4 +24,5 @@ export const ETCD: Database = {
   profile: etcd,
   variants: [etcdSecure],
   failover: { stepsDown: true },
+  tls: { port: 2379 },
 };

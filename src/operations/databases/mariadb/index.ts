@@ -2,6 +2,7 @@ import type { Database } from '../database.ts';
 import { mariadbGalera } from '../galera/profile.ts';
 import { MYSQL } from '../mysql/index.ts';
 import { SYMPTOMS } from '../mysql/service.ts';
+import { tlsOf } from '../mysql/tls.ts';
 import { FAMILIES } from './images.ts';
 import { mariadb } from './profile.ts';
 
@@ -16,4 +17,5 @@ export const MARIADB: Database = {
   symptoms: SYMPTOMS,
   profile: mariadb,
   variants: [mariadbGalera],
+  tls: tlsOf('mariadb'),
 };

@@ -40,4 +40,5 @@ export const MONGODB: Database = {
   removedClient: { since: 6, name: 'mongo', replacement: 'mongosh' },
   symptoms: SYMPTOMS,
   profile: mongodb,
+  tls: { port: 27017 },
 };

@@ -3,6 +3,7 @@ import { fileKey, option } from '../patterns.ts';
 import { FAMILIES } from './images.ts';
 import { mysql, mysqlGroupReplication } from './profile.ts';
 import { SYMPTOMS } from './service.ts';
+import { tlsOf } from './tls.ts';
 
 /** The setting that Group Replication requires, on a line that is not a comment. */
 const GROUP_NAME = /^(?![ \t]*[#;]).*group[-_]replication[-_]group[-_]name/im;
@@ -32,4 +33,5 @@ export const MYSQL: Database = {
   symptoms: SYMPTOMS,
   profile: mysql,
   variants: [mysqlGroupReplication],
+  tls: tlsOf('mysql'),
 };

@@ -3,6 +3,7 @@ import type { Database } from '../database.ts';
 import { imageName } from '../image-name.ts';
 import { fileKey } from '../patterns.ts';
 import { POSTGRESQL } from '../postgresql/index.ts';
+import { TLS } from '../postgresql/tls.ts';
 import { patroni } from './profile.ts';
 
 const IMAGES = /^(patroni|spilo-\d+)$/;
@@ -29,4 +30,5 @@ export const PATRONI: Database = {
   // By default, Patroni promotes a replica that is at most 1 MiB behind (maximum_lag_on_failover). That is 1024
   // simulated writes of 1 KiB each.
   failover: { maxLostWrites: 1024, stepsDown: true },
+  tls: TLS,
 };

@@ -3,6 +3,7 @@ import { fileKey, option } from '../patterns.ts';
 import { FAMILIES } from './images.ts';
 import { postgresql } from './profile.ts';
 import { SYMPTOMS } from './service.ts';
+import { TLS } from './tls.ts';
 
 /**
  * Matches commands and settings which suggest that a pod clones the primary's data directory. A PostgreSQL standby must
@@ -37,4 +38,5 @@ export const POSTGRESQL: Database = {
   versionParts: 2,
   symptoms: SYMPTOMS,
   profile: postgresql,
+  tls: TLS,
 };

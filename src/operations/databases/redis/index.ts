@@ -6,6 +6,7 @@ import { FAMILIES } from './images.ts';
 import { redis } from './profile.ts';
 import { redisSentinel } from './sentinel/profile.ts';
 import { SYMPTOMS } from './service.ts';
+import { TLS } from './tls.ts';
 
 const SENTINEL = /^(redis|valkey)-(sentinel |server .*--sentinel)/;
 
@@ -31,4 +32,5 @@ export const REDIS: Database = {
   variants: [redisSentinel, redisCluster],
   manager: redisSentinel,
   failover: { enabledBy: /sentinel/i },
+  tls: TLS,
 };

@@ -3,14 +3,8 @@
 import type { KubeObject } from '../../../schema/object.ts';
 import { RECREATING } from '../../growth/settings.ts';
 import { WEBHOOK } from '../configuration.ts';
-import { binding, bindingsIn, role, serviceAccount } from './rbac.ts';
+import { binding, bindingsIn, role, rule, serviceAccount } from './rbac.ts';
 import type { OperatorValues } from './values.ts';
-
-const rule = (group: string, resource: string, ...verbs: readonly string[]): object => ({
-  apiGroups: [group],
-  resources: [resource],
-  verbs,
-});
 
 export const RESIZE_WEBHOOK = {
   ...{ name: 'resize.perdure.dev', admissionReviewVersions: ['v1'], sideEffects: 'None' },

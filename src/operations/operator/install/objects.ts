@@ -10,7 +10,8 @@ import { FAIL_CLOSED_ANNOTATION, WORKLOADS_WEBHOOK } from '../fail-closed.ts';
 import { byName } from '../scope.ts';
 import { growthPermissions, RESIZE_WEBHOOK } from './growth.ts';
 import { bindingsIn, role, serviceAccount } from './rbac.ts';
-import { type OperatorValues, scopeFor } from './values.ts';
+import { scaleUpPermissions } from './scale-up.ts';
+import { type OperatorValues, prometheusWords, scopeFor } from './values.ts';
 
 const QUERY_ROLE = 'perdure-ask-members';
 const METRICS_PORT = 8080;
@@ -36,6 +37,7 @@ function podTemplate({ metadata, spec }: KubeObject, { image, values, packageRef
   const words = [
     ...['perdure', 'operator', '--webhook', String(WEBHOOK_PORT), '--job-image', image],
     ...(metrics ? ['--metrics', String(METRICS_PORT)] : []),
+    ...prometheusWords(values).flatMap((word) => ['--prometheus', word]),
     ...(isLoaded ? ['--job-package', packageReference] : []),
   ];
   const placement = Object.entries({ imagePullSecrets, priorityClassName, nodeSelector, tolerations });
@@ -144,4 +146,5 @@ export const operatorObjects = (setup: OperatorSetup): readonly KubeObject[] => 
   ...parseDocuments(MANIFESTS).flatMap((object) => adapted(object, setup)),
   ...(setup.values.networkPolicy.enabled ? [networkPolicy(setup)] : []),
   ...growthPermissions(setup.namespace, setup.values),
+  ...scaleUpPermissions(setup.namespace, setup.values),
 ];

@@ -2,6 +2,12 @@ import type { KubeObject } from '../../../schema/object.ts';
 
 const GROUP = 'rbac.authorization.k8s.io';
 
+export const rule = (group: string, resource: string, ...verbs: readonly string[]): object => ({
+  apiGroups: [group],
+  resources: [resource],
+  verbs,
+});
+
 /** Builds a Role if `namespace` is given, and otherwise a ClusterRole. */
 export const role = (name: string, rules: readonly object[], namespace?: string): KubeObject => ({
   ...{ apiVersion: `${GROUP}/v1`, kind: namespace === undefined ? 'ClusterRole' : 'Role' },

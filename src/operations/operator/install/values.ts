@@ -2,6 +2,7 @@ import { parse } from 'yaml';
 import CHART_VALUES from '../../../../charts/perdure-operator/values.yaml?raw' with { type: 'text' };
 import { isRecord, type JsonRecord } from '../../../base/json.ts';
 import { OperationError } from '../../base/context.ts';
+import { type PrometheusServers, prometheusServers } from '../../base/prometheus-servers.ts';
 import type { Scope } from '../scope.ts';
 
 /** The values of the Helm chart, except `image` and `monitoring`. */
@@ -17,6 +18,8 @@ export interface OperatorValues {
   readonly definitions: boolean;
   readonly webhook: { readonly failurePolicy: 'Ignore' | 'Fail'; readonly failClosedWithPolicy: boolean };
   readonly growth: { readonly manifests: boolean; readonly automatic: boolean };
+  readonly scaleUp: { readonly claims: boolean; readonly settings: boolean };
+  readonly prometheus: PrometheusServers;
   readonly metrics: boolean;
   readonly replicas: number;
   readonly resources: object;
@@ -27,8 +30,8 @@ export interface OperatorValues {
   readonly tolerations: readonly object[];
 }
 
-/** These values are copied into the pod unchanged, and the API server validates them. */
-const FREE_FORM = ['resources', 'podSecurityContext', 'nodeSelector'];
+/** These values have no fixed keys. */
+const FREE_FORM = ['resources', 'podSecurityContext', 'nodeSelector', 'prometheus'];
 
 /**
  * Merges values as Helm does: maps are merged by key, and anything else is replaced. Nulls are preserved, because
@@ -71,8 +74,15 @@ export function resolveValues(given: JsonRecord): OperatorValues {
   for (const key of ['namespaces', 'excludedNamespaces'] as const)
     if (values[key].some((name) => typeof name !== 'string'))
       throw new OperationError(`the value ${key} must be a list of names`);
+  prometheusServers(prometheusWords(values));
   return values;
 }
+
+/** The arguments of `--prometheus`, in Helm's order. */
+export const prometheusWords = ({ prometheus }: OperatorValues): readonly string[] =>
+  Object.keys(prometheus)
+    .sort()
+    .map((name) => `${name}=${prometheus[name]}`);
 
 export function scopeFor({ namespaces, excludedNamespaces }: OperatorValues): Scope {
   if (namespaces.length > 0) return { namespaces };
