@@ -49,17 +49,23 @@ async function record(context: Context, left: LeftClaims, claims: readonly KubeO
   return kept;
 }
 
-/** Deletes the member's pod if it holds up the deletion of a claim. */
-async function freeClaims(context: Context, left: LeftClaims): Promise<void> {
+/** Deletes the member's pod, if `holdsData` says that it is not a new one. */
+async function stop(context: Context, left: LeftClaims, holdsData: () => Promise<boolean>): Promise<void> {
   const target = { ...PODS, namespace: left.set.metadata.namespace ?? '' };
   const pod = await context.client.get<Pod>(target, left.member).catch(nullIfMissing);
-  const isHeld = (await claimsOf(context, left)).some(({ metadata }) => metadata.deletionTimestamp !== undefined);
-  if (pod !== null && isHeld && pod.metadata.deletionTimestamp === undefined)
+  if (pod !== null && pod.metadata.deletionTimestamp === undefined && (await holdsData()))
     await deleteObject(context, target, pod, underLock(context));
 }
 
+const freeClaims = (context: Context, left: LeftClaims): Promise<void> =>
+  stop(context, left, async () => (await claimsOf(context, left)).some(({ metadata }) => metadata.deletionTimestamp));
+
 async function keep(context: Context, left: LeftClaims): Promise<string | null> {
   const namespace = left.set.metadata.namespace ?? '';
+  if (templateNames(left.set).length === 0) {
+    await stop(context, left, async () => !(await left.isCounted()));
+    return null;
+  }
   const begun = (await setsIn(context, namespace)).find(({ id }) => id === idOf(left));
   // Once a volume is reserved for its new name, the only way is forward.
   if (begun === undefined || !(await isCommitted(context, { bindings: parkedBindings(begun) }))) {

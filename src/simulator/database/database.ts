@@ -33,6 +33,8 @@ interface MemberFacts {
 }
 
 const MS_PER_ENTRY = 10;
+/** How long a learner takes to copy the data. */
+const FIRST_SYNC_MS = 30_000;
 
 /** The initial state of an existing database. */
 interface Beginning {
@@ -72,6 +74,8 @@ export class Database {
   lost = 0;
   /** IDs of the voting members. A member that was removed rejoins under a new ID. */
   readonly voters = new Set<string>();
+  /** IDs of the members that copy the log without a vote. */
+  readonly learners = new Set<string>();
   readonly #clock: VirtualClock;
   readonly #env: Surroundings;
   readonly #copies = new Map<string, Copy>();
@@ -86,6 +90,10 @@ export class Database {
   readonly #neededSinceMs = new Map<string, number>();
   readonly #rejoinedMs = new Map<string, number>();
   #idsGiven = 0;
+  /** The IDs of the learners that have been in sync. */
+  readonly #caughtUp = new Set<string>();
+  /** How many members founded the database. */
+  #founders: number | undefined;
   /** The end of the acknowledged part of the log, or null if the whole log is acknowledged. */
   #acknowledged: number | null = 0;
   #handsOver = false;
@@ -262,6 +270,28 @@ export class Database {
   removeVoter(id: string): object {
     if (this.#sinceMs === null) throw new Error('503: no leader');
     if (this.voters.delete(id)) this.#env.recordEvent('voter removed', id);
+    this.learners.delete(id);
+    this.#updateWriteState();
+    return {};
+  }
+
+  addLearner(member: string): object {
+    if (this.#sinceMs === null) throw new Error('503: no leader');
+    if (this.learners.size > 0 || this.voters.has(this.idOf(member))) throw new Error('412: cannot add a learner');
+    const id = `m${++this.#idsGiven}`;
+    this.#ids.set(member, id);
+    this.learners.add(id);
+    Object.assign(this.#copyOf(member), { end: 0, lagsUntilMs: this.#clock.monotonic() + FIRST_SYNC_MS });
+    this.#env.recordEvent('learner added', member);
+    return {};
+  }
+
+  /** Unlike etcd, it promotes a learner that is behind, so that a checker can see the request. */
+  giveVote(id: string): object {
+    if (this.#sinceMs === null || !this.learners.delete(id)) throw new Error('412: not a learner');
+    this.voters.add(id);
+    this.#rejoinedMs.set(this.memberOf(id), this.#clock.monotonic());
+    this.#env.recordEvent(this.#caughtUp.has(id) ? 'promoted' : 'promoted early', this.memberOf(id));
     this.#updateWriteState();
     return {};
   }
@@ -290,7 +320,8 @@ export class Database {
   }
 
   #running(): readonly Copy[] {
-    return [...this.#copies.values()].filter(({ podUid }) => podUid !== null);
+    const takesPart = (name: string): boolean => !this.dialect.admits || this.voters.has(this.idOf(name));
+    return [...this.#copies.values()].filter(({ name, podUid }) => podUid !== null && takesPart(name));
   }
 
   /** Number of acknowledged writes missing from a log that ends at `end`. */
@@ -328,6 +359,9 @@ export class Database {
 
   #join({ name }: Copy): void {
     if (this.voters.has(this.idOf(name))) return;
+    this.#founders ??= this.#env.replicas();
+    const isFounder = !this.#ids.has(name) && Number(name.split('-').at(-1)) < this.#founders;
+    if (this.dialect.admits && !isFounder) return;
     if (this.#ids.has(name)) this.#rejoinedMs.set(name, this.#clock.monotonic());
     const given = `m${++this.#idsGiven}`;
     this.#ids.set(name, given);
@@ -393,9 +427,19 @@ export class Database {
         copy.end = null;
         copy.term = this.term;
       }
+      this.#teachLearners();
       if (running.length >= this.#env.replicas()) this.#convert(running);
     }
     this.#updateWriteState();
+  }
+
+  #teachLearners(): void {
+    for (const id of this.learners) {
+      const copy = this.#copyOf(this.memberOf(id));
+      if (copy.podUid === null || copy.lagsUntilMs > this.#clock.monotonic()) continue;
+      Object.assign(copy, { end: null, term: this.term });
+      this.#caughtUp.add(id);
+    }
   }
 
   /** Upgrades the data format once all members can read the new one. */

@@ -16,6 +16,8 @@ export interface Dialect {
   readonly handsOver: boolean;
   /** Whether the database reports its data format, which determines the software versions that can read the data. */
   readonly reportsFormat: boolean;
+  /** Whether a member must be added as a learner and promoted. Otherwise it becomes a voter when it starts. */
+  readonly admits?: true;
   /** Responds to a request. Throws for an unknown path. */
   answer(database: Database, member: string, path: string, post: unknown): unknown;
 }
@@ -93,6 +95,37 @@ const ETCD: Dialect = {
         return database.removeVoter((post as { readonly ID: string }).ID);
       default:
         throw unknown(path);
+    }
+  },
+};
+
+const peerUrlOf = (member: string): string => `http://${member}.database:2380`;
+
+/** An etcd whose DataPolicy adds the members that a scale-up brings. */
+export const GROWING_ETCD: Dialect = {
+  ...ETCD,
+  admits: true,
+  answer(database, member, path, post) {
+    const { voters, learners } = database;
+    const { ID = '', peerURLs = [] } = (post ?? {}) as { readonly ID?: string; readonly peerURLs?: readonly string[] };
+    const isLearner = learners.has(database.idOf(member));
+    if (!isLearner && !voters.has(database.idOf(member))) throw new Error('connection refused');
+    switch (path) {
+      case 'v3/maintenance/status':
+        return { ...(ETCD.answer(database, member, path, post) as object), ...(isLearner && { isLearner }) };
+      case 'v3/cluster/member/list': {
+        const entry = (id: string): object => {
+          const name = database.memberOf(id);
+          return { ID: id, name, peerURLs: [peerUrlOf(name)], isLearner: learners.has(id) };
+        };
+        return { members: [...voters, ...learners].map(entry) };
+      }
+      case 'v3/cluster/member/add':
+        return database.addLearner(new URL(peerURLs[0] ?? '').hostname.split('.')[0]!);
+      case 'v3/cluster/member/promote':
+        return database.giveVote(ID);
+      default:
+        return ETCD.answer(database, member, path, post);
     }
   },
 };

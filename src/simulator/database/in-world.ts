@@ -2,9 +2,11 @@ import type { ApiServer } from '../../apiserver/server.ts';
 import { sleep } from '../../base/clock.ts';
 import type { Client } from '../../client/client.ts';
 import { NO_EVENTS } from '../../client/events.ts';
+import type { PodExec } from '../../client/exec.ts';
 import { InformerFactory } from '../../client/informer-factory.ts';
 import { LocalClient } from '../../client/local.ts';
 import { judgeWith } from '../../cluster/data-guard.ts';
+import { claimKeeper } from '../../operations/custody/left-claims.ts';
 import type { MemberTransport } from '../../operations/members/index.ts';
 import { MemberTimeout } from '../../operations/members/transport.ts';
 import { DATA_POLICIES, DataPolicies, Guard } from '../../operations/policy/index.ts';
@@ -149,6 +151,7 @@ export function carryOutPolicies({ program, informers, client, members, world }:
     clock: program.clock,
     transport,
     events: NO_EVENTS,
+    keepClaims: claimKeeper({ client: client as Client & PodExec, clock: program.clock, random: program.random }),
     onError: (key, error) =>
       world.journal.add({ kind: 'trouble', program: program.name, detail: `${key}: ${(error as Error).message}` }),
   });

@@ -6,7 +6,7 @@ import { ensureSnapshotKinds } from '../../cluster/snapshot-kinds.ts';
 import { VOLUME_SNAPSHOT_CLASSES } from '../../controllers/framework/snapshots.ts';
 import { DATA_POLICY_CRD } from '../../operations/crds/data-policy.ts';
 import { DATA_PROFILE_CRD } from '../../operations/crds/data-profile.ts';
-import { DIALECTS, type Dialect } from '../database/dialects.ts';
+import { DIALECTS, type Dialect, GROWING_ETCD } from '../database/dialects.ts';
 import type { World } from '../world/world.ts';
 import { servePolicies } from './data.ts';
 import { cronJob } from './job-manifests.ts';
@@ -55,12 +55,18 @@ const WORKLOADS_EVERY = 8;
 /** One in this many seeds has a database, and no other theme. */
 const DATABASE_EVERY = 16;
 
+/** Every other database with voters has its members added by its policy. */
+function dialectOf(turn: number): Dialect {
+  const dialect = DIALECTS[turn % DIALECTS.length]!;
+  return dialect.votes && Math.floor(turn / DIALECTS.length) % 4 >= 2 ? GROWING_ETCD : dialect;
+}
+
 /** Assigns themes to seeds in rotation. */
 export function themesOf(seed: number): Themes {
   const turn = Math.floor(seed) % THEMES;
   const alone = { snapshots: false, preemption: false, selfFencing: false, workloads: false, jobs: false };
   if (Math.floor(seed) % DATABASE_EVERY === 9)
-    return { ...alone, database: DIALECTS[Math.floor(seed / DATABASE_EVERY) % DIALECTS.length]!, sharded: false };
+    return { ...alone, database: dialectOf(Math.floor(seed / DATABASE_EVERY)), sharded: false };
   if (Math.floor(seed) % DATABASE_EVERY === 14) return { ...alone, database: null, sharded: true };
   return {
     snapshots: turn === 1,

@@ -1,6 +1,7 @@
 import type { Target } from '../../client/client.ts';
 import { PODS, STATEFUL_SETS } from '../../client/resources.ts';
 import { DATA_POLICIES, OVERRIDE_ANNOTATION } from '../../operations/policy/index.ts';
+import type { Dialect } from '../database/dialects.ts';
 import { DATABASE } from '../database/in-world.ts';
 import { machineCrash } from '../faults/machines.ts';
 import type { SeededRandom } from '../time/seeded-random.ts';
@@ -47,13 +48,23 @@ export async function servePolicies(world: World): Promise<void> {
   });
 }
 
+const JOINABLE = {
+  envFrom: [{ configMapRef: { name: `${DATABASE}-join`, optional: true } }],
+  env: [
+    { name: 'ETCD_NAME', valueFrom: { fieldRef: { fieldPath: 'metadata.name' } } },
+    { name: 'ETCD_INITIAL_ADVERTISE_PEER_URLS', value: `http://$(ETCD_NAME).${DATABASE}:2380` },
+  ],
+};
+
 /** Generates a random StatefulSet spec and DataPolicy spec for a database. */
-export function drawDatabase(random: SeededRandom, image: string): Readonly<Record<string, unknown>> {
+export function drawDatabase(random: SeededRandom, { image, admits }: Dialect): Readonly<Record<string, unknown>> {
   const policy = {
     observeSeconds: random.int(2, 5),
     labelRoles: random.chance(0.3),
     rollout: { soakSeconds: random.int(0, 8) },
+    ...(admits && { scaleUp: { join: true, selfJoinSeconds: 0 } }),
   };
+  const container = { name: 'main', image: `${image}:1`, ...(admits && JOINABLE) };
   const tolerations = [
     { key: 'node.kubernetes.io/unreachable', operator: 'Exists', effect: 'NoExecute', tolerationSeconds: 20 },
   ];
@@ -64,7 +75,7 @@ export function drawDatabase(random: SeededRandom, image: string): Readonly<Reco
     selector: { matchLabels: { app: DATABASE } },
     template: {
       metadata: { labels: { app: DATABASE } },
-      spec: { terminationGracePeriodSeconds: 5, tolerations, containers: [{ name: 'main', image: `${image}:1` }] },
+      spec: { terminationGracePeriodSeconds: 5, tolerations, containers: [container] },
     },
   };
   return { spec, policy };
@@ -264,7 +275,9 @@ export async function repairDatabase(world: World): Promise<void> {
     const { reason, subject } = world.history.now(`perdure.dev/datapolicies/${NAMESPACE}/${DATABASE}`)?.status ?? {};
     const pod = world.history.now(`core/pods/${NAMESPACE}/${subject}`);
     const isCrashed = reason === 'LeaveUnknown' && pod?.status.containerStatuses?.[0].state.waiting !== undefined;
-    if (reason === 'SwitchoverLimitReached' || isCrashed)
+    // A real etcd that is not a member exits, but its simulated pod keeps running.
+    const isOutside = reason === 'LeaveUnknown' && dialect.admits && !database.voters.has(database.idOf(subject));
+    if (reason === 'SwitchoverLimitReached' || isCrashed || isOutside)
       await letGo.perform(world, { member: subject }).catch(() => undefined);
     await new Promise<void>((resolve) => clock.setTimer(POLL_MS, resolve));
   }

@@ -41,6 +41,16 @@ export const DATA_BUGS: readonly PlantedBug[] = [
     note: 'needs a database whose members vote, and fewer of them',
   },
   {
+    id: 'vote-too-early',
+    title: 'a learner is promoted before it has caught up',
+    file: 'src/operations/databases/etcd/join.ts',
+    search: 'if (own.applied + session.maxLag < found.committed)',
+    replace: 'if (own.applied < 0)',
+    breaks: 'D11',
+    note: 'needs a scale-up of a database whose policy adds its members',
+    theme: 'database',
+  },
+  {
     id: 'leader-leaves',
     title: 'a scale-down removes the leader without a switchover',
     file: policy('scale-down'),

@@ -166,7 +166,7 @@ class SeedRun {
     if (steps === undefined) {
       const themes = themesOf(seed);
       if (themes.database !== null) {
-        const parameters = drawDatabase(new SeededRandom(seed).fork('database'), themes.database.image);
+        const parameters = drawDatabase(new SeededRandom(seed).fork('database'), themes.database);
         perform({ kind: 'operation', operation: 'create-database', parameters, atMs: 0 });
       }
       if (themes.sharded) {

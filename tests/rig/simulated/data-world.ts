@@ -29,6 +29,7 @@ interface Options {
   readonly seed?: number;
   /** Whether the API server refuses what the data speak against; default no, as on other clusters. */
   readonly guard?: boolean;
+  readonly prometheus?: Record<string, string>;
 }
 
 /** What a member of the database in these tests keeps on its volume: it outlives its pods. */
@@ -62,6 +63,7 @@ export class DataWorld {
   /** The reasons of the controller's events. */
   readonly events: string[] = [];
   #controller: DataPolicies | null = null;
+  #prometheus: Options['prometheus'];
 
   private constructor(world: World) {
     this.world = world;
@@ -86,6 +88,7 @@ export class DataWorld {
       outside,
     });
     const self = new DataWorld(world);
+    self.#prometheus = options.prometheus;
     await self.until('a usable world', async () => {
       const account = { group: '', version: 'v1', resource: 'serviceaccounts', ...IN_DEFAULT };
       return (await world.client.list(account)).items.length > 0;
@@ -268,6 +271,7 @@ export class DataWorld {
       clock,
       transport: this.transport,
       events: { recorder: () => ({ event: (_object, _type, reason) => this.events.push(reason) }) },
+      prometheus: this.#prometheus,
       onError,
     });
     void this.#controller.start();

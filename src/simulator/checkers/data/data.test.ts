@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Database } from '../../database/database.ts';
-import { DIALECTS } from '../../database/dialects.ts';
+import { DIALECTS, GROWING_ETCD } from '../../database/dialects.ts';
 import type { World } from '../../world/world.ts';
 import type { CheckerDefinition } from '../checker.ts';
 import { CheckerBench, type Draft, webPod, webSet } from '../testing.ts';
@@ -207,4 +207,10 @@ test.each([
   const call = { verb: 'delete', part, name: 'database-0', target: { resource: 'pods' } };
   bench.journal.add({ kind: 'answered', call, answer: { code } } as never);
   expect(bench.violations).toHaveLength(count);
+});
+
+test('D11: a learner gets its vote too early', () => {
+  const bench = benchOf('D11', { dialect: GROWING_ETCD });
+  for (const what of ['promoted', 'promoted early']) bench.happen({ kind: 'data', what, detail: 'database-3' });
+  expect(bench.violations).toEqual(['database-3 got its vote before it had caught up']);
 });

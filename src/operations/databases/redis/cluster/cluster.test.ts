@@ -4,6 +4,7 @@ import type { Peer } from '../../driver.ts';
 import MASTER from '../testing/valkey-9-master.txt?raw' with { type: 'text' };
 import REPLICA from '../testing/valkey-9-replica.txt?raw' with { type: 'text' };
 import COMMANDS from './commands.sh?raw' with { type: 'text' };
+import { counts, nextToBalance, nextToJoin } from './grow.ts';
 import { type Node, nodeOf } from './nodes.ts';
 import { layoutOf, type Move, nextToLeave, nextToReturn } from './plan.ts';
 import { redisCluster } from './profile.ts';
@@ -237,5 +238,49 @@ describe('a scale-down that is taken back', () => {
       kind: 'meet',
       by: { name: 'db-1' },
     });
+  });
+});
+
+describe('a scale-up', () => {
+  const balance = (layout, changes = {}, maxBytes = 2 ** 30) => {
+    const cluster = clusterOf(layout, layout.length, changes);
+    const added = cluster.nodes.slice(6).map(({ name }) => name);
+    return summary(nextToBalance(added, cluster, maxBytes));
+  };
+
+  it('meets only an empty node', () => {
+    const { nodes } = clusterOf(THREE);
+    const own = { ...nodes[0], name: 'db-6', id: 'new', slots: 0, keys: 0 };
+    const next = (change = {}) =>
+      summary(nextToJoin('db-6', { nodes: [...nodes, { ...own, view: [own], ...change }], maxLag: 0 }));
+    expect(next()).toBe('meet MeetingNode');
+    for (const change of [{ keys: 1 }, { view: [own, { id: 'stranger', flags: [] }] }])
+      expect(next(change)).toBe('blocked NodeNotEmpty');
+  });
+
+  it('counts a member that any unanswered entry could be', () => {
+    expect([counts('db-6', clusterOf(THREE)), counts('db-6', without('db-5', clusterOf(THREE)))]).toEqual([
+      false,
+      true,
+    ]);
+    expect(() => counts('db-6', without('db-0', clusterOf(THREE)))).toThrow();
+  });
+
+  it('gives slots only to a complete shard, whose replica is on another node', () => {
+    expect(balance([...THREE, 0])).toBeUndefined();
+    expect(balance([...THREE, 0, 0, 0], { 6: { host: 'a' }, 7: { host: 'a' }, 8: { host: 'b' } })).toBe(
+      'db-8 replicates db-6',
+    );
+    expect(balance([...THREE, 0, '>6'], { 7: { linkUp: false } })).toBe('wait MasterLinkDown');
+    expect(balance([...THREE, 0, '>6'])).toBe('512 slots db-1 > db-6');
+    expect(balance([4096, 4096, 4096, '>0', '>1', '>2', 4096, '>6'])).toBeUndefined();
+  });
+
+  it('keeps within its rate and maxmemory, and finishes only its own interrupted move', () => {
+    const layout = [...THREE, 0, '>6'];
+    expect(balance(layout, { 1: { dataBytes: 5462_000 } }, 10_000)).toBe('10 slots db-1 > db-6');
+    expect(balance(layout, { 6: { freeBytes: 0 } })).toBe('blocked NewShardFull');
+    expect(balance(layout, { 1: { open: [6000] }, 6: { open: [6000] } })).toBe('fix SlotsMigrating');
+    expect(balance(layout, { 1: { open: [6000] }, 0: { open: [6000] } })).toBe('blocked SlotsMigrating');
   });
 });
