@@ -16,7 +16,7 @@ import { warnOfNamedClaims } from '../custody/swap/immutable-fields.ts';
 import { resyncs } from '../custody/swap/replica-sets.ts';
 import { checkWhole } from '../custody/swap/run-swap.ts';
 import { setName, setsIn, type VolumeSet, volumeNames } from '../custody/swap/volume-set.ts';
-import { type UsedVolumes, useWorkloadVolumes } from '../custody/use-kept-volumes.ts';
+import { checkMayServe, type UsedVolumes, useWorkloadVolumes } from '../custody/use-kept-volumes.ts';
 import { rulesOf } from '../databases/day-two.ts';
 import { seriesOf, versionIn } from '../databases/upgrade-paths.ts';
 import { allMembers } from '../policy/sets.ts';
@@ -166,6 +166,7 @@ export async function useVolumes(options: UseVolumesOptions, context: OperationC
     ? null
     : await findJournal<ChangeState>(contextOf(context), { operation: 'change', namespace, workload });
   if (kept?.member === undefined && earlier?.state.command !== command) return useWorkloadVolumes(options, context);
+  if (kept !== undefined) checkMayServe(kept);
   const member = kept?.member ?? earlier?.state.disruption?.member;
   const {
     keptVolumes: [displaced],

@@ -102,6 +102,12 @@ export interface UsedVolumes {
   readonly warnings: readonly string[];
 }
 
+/** @throws OperationError if the volumes are only kept to be read */
+export function checkMayServe(set: VolumeSet): void {
+  if (set.isOnlyReadable)
+    throw new OperationError(`${setName(set)} cannot return to service: ${set.reason}. Mount its claims to read it`);
+}
+
 /** @throws OperationError if stopping the workload would do harm that the user has not accepted */
 async function checkUse(
   context: Context,
@@ -113,8 +119,7 @@ async function checkUse(
   const workload = referenceTo(typed(inService.workload));
   if (set.isUnused)
     throw new OperationError(`${options.name} belongs to an unfinished restore. Run that restore again`);
-  if (set.isOnlyReadable)
-    throw new OperationError(`${options.name} cannot return to service: ${set.reason}. Mount its claims to read it`);
+  checkMayServe(set);
   if (set.migration?.own.length === 0)
     throw new OperationError(
       `${options.name} stands for an external server, and has no volumes. See: perdure why -n ${set.namespace}`,

@@ -68,17 +68,16 @@ describe.each(PROFILES)('the profile $name', (profile) => {
     expect(Math.max(...sent.map((words) => encodeURIComponent(words.join(' ')).length))).toBeLessThan(60_000);
   });
 
-  it.runIf(profile.scaleUp).each(Object.entries(RESPONSES))(
-    'does not scale up a database that %s',
-    async (_, respond) => {
-      const { counts, join, rebalance } = profile.scaleUp;
-      const session = await openSession(accessWith(respond), 'action');
-      await expect(counts(session, 'web-2')).rejects.toThrow();
-      const task = { member: 'web-2', newMembers: ['web-2'], bytesPerSecond: 1, intervalSeconds: 1 };
-      for (const action of [join, rebalance ?? join])
-        expect((await action(session, task).catch(() => ({}))).done).toBeFalsy();
-    },
-  );
+  it.each(
+    profile.scaleUp ? Object.entries(RESPONSES) : [],
+  )('does not scale up a database that %s', async (_, respond) => {
+    const { counts, join, rebalance } = profile.scaleUp;
+    const session = await openSession(accessWith(respond), 'action');
+    await expect(counts(session, 'web-2')).rejects.toThrow();
+    const task = { member: 'web-2', newMembers: ['web-2'], bytesPerSecond: 1, intervalSeconds: 1 };
+    for (const action of [join, rebalance ?? join])
+      expect((await action(session, task).catch(() => ({}))).done).toBeFalsy();
+  });
 
   it('can undo each action that it starts', () => {
     if (actions.includes('drain')) expect(actions).toContain('cancelDrain');
