@@ -226,7 +226,7 @@ spec:
                       description: Restart a member, through the gates of an eviction, if a reload has no effect. Default true.
                       type: boolean
                 scaleUp:
-                  description: What happens to the pods that a scale-up adds. For etcd, MongoDB, Redis Cluster, Kafka and Cassandra.
+                  description: What happens to the pods that a scale-up adds. A profile that cannot add members ignores it.
                   type: object
                   properties:
                     join:

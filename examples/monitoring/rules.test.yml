@@ -158,6 +158,21 @@ tests:
 
   - interval: 1m
     input_series:
+      - { series: 'perdure_member_certificate_outdated{namespace="n",policy="db",pod="db-0"}', values: "1x20" }
+      - { series: 'perdure_member_certificate_outdated{namespace="n",policy="db",pod="db-1"}', values: "1x3 stale" }
+    alert_rule_test:
+      - { eval_time: 14m, alertname: CertificateNotReloaded, exp_alerts: [] }
+      - eval_time: 16m
+        alertname: CertificateNotReloaded
+        exp_alerts:
+          - exp_labels: { severity: warning, namespace: n, policy: db, pod: db-0 }
+            exp_annotations:
+              runbook_url: "docs/alerts.md#certificatenotreloaded"
+              summary: n/db-0 presents an older certificate than its Secret has
+              description: kubectl -n n describe datapolicy db
+
+  - interval: 1m
+    input_series:
       - { series: 'perdure_member_up{namespace="n",policy="db",pod="db-0"}', values: "0x20" }
       - { series: 'perdure_member_up{namespace="n",policy="db",pod="db-1"}', values: "0x6 1x5" }
     alert_rule_test:

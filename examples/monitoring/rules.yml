@@ -97,6 +97,15 @@ groups:
           description: "kubectl -n {{ $labels.namespace }} describe datapolicy {{ $labels.policy }}"
           runbook_url: docs/alerts.md#databasedegraded
 
+      - alert: CertificateNotReloaded
+        expr: max by (namespace, policy, pod) (perdure_member_certificate_outdated) == 1
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ $labels.pod }} presents an older certificate than its Secret has"
+          description: "kubectl -n {{ $labels.namespace }} describe datapolicy {{ $labels.policy }}"
+          runbook_url: docs/alerts.md#certificatenotreloaded
+
       - alert: DatabaseUnreachable
         expr: max by (namespace, policy) (perdure_member_up) == 0
         for: 5m

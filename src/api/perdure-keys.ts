@@ -83,6 +83,7 @@ export const PERDURE_KEYS: readonly PerdureKey[] = [
     ['backup-schedule', 'Job, Pod', 'a UID', 'The BackupSchedule of a run.', 'backup-schedules.md'],
     ['task', 'Job, Pod', '`backup`, `log`, `test`', 'The task of a run.', 'backup-schedules.md'],
     ['restore-test-of', 'Namespace', 'a StatefulSet name', 'Marks the temporary namespace of a restore test.', 'restore.md#tests'],
+    ['join-settings', 'ConfigMap', '`true`', 'Marks the settings that a DataPolicy writes for a new member.', 'scale-up.md#etcd'],
     ['replaced-by-restore-of', 'Secret, ConfigMap', 'a workload name', 'Marks the previous version of an object that a restore replaced.', 'restore.md#existing-objects'],
     ['copy', 'objects of a restored copy', 'a workload name', 'Marks the objects and claims of a copy under another name.', 'restore.md#another-name'],
   ]),

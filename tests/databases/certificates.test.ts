@@ -9,8 +9,8 @@ import { connect, Database } from '../rig/database.ts';
 import { mariadbImage } from '../rig/databases/mysql.ts';
 import { fromConda } from '../rig/images/releases.ts';
 import { install } from '../rig/install.ts';
-import { soon } from '../rig/soon.ts';
 import { imageOf } from '../rig/trials/trial.ts';
+import { eventually } from '../rig/waiting.ts';
 
 const MINUTE = 60_000;
 const [CA, CERT, KEY] = ['ca.crt', 'tls.crt', 'tls.key'].map((name) => `/tls/${name}`);
@@ -107,7 +107,7 @@ describe.skipIf(!kubectl || !etcd || !mariadbImage())('renewed certificates', ()
       await install(databases[namespace].kube, manifests(namespace, server));
       await renew(namespace);
     }
-    for (const name of Object.keys(SERVERS)) await soon(() => verify(name), 5 * MINUTE).toBeDefined();
+    for (const name of Object.keys(SERVERS)) await eventually(() => verify(name));
   });
   afterAll(async () => {
     issuer.remove();
@@ -136,12 +136,11 @@ describe.skipIf(!kubectl || !etcd || !mariadbImage())('renewed certificates', ()
   it.concurrent('restart a server that has a copy, but not for a wrong key', { timeout: 40 * MINUTE }, async () => {
     const [db, uid] = [databases.copied, await uidOf('copied')];
     await renew('copied', { 'tls.key': issuer.issue('db', 0, 1000)['tls.key'] });
-    await soon(async () => (await db.status()).reason, 5 * MINUTE).toBe('RenewedKeyMismatch');
+    await eventually(async () => expect((await db.status()).reason).toBe('RenewedKeyMismatch'));
     expect(await uidOf('copied')).toBe(uid);
     const serial = await renew('copied');
-    await soon(async () => (await db.status()).timeline, 8 * MINUTE).toContainEqual(
-      expect.objectContaining({ reason: 'CertificateServed', params: { member: 'db-0', serial } }),
-    );
+    const served = expect.objectContaining({ reason: 'CertificateServed', params: { member: 'db-0', serial } });
+    await eventually(async () => expect((await db.status()).timeline).toContainEqual(served), 8 * MINUTE);
     expect(await uidOf('copied')).not.toBe(uid);
     await verify('copied');
   });
@@ -149,9 +148,10 @@ describe.skipIf(!kubectl || !etcd || !mariadbImage())('renewed certificates', ()
   it.concurrent('are only reported without the opt-in', { timeout: 40 * MINUTE }, async () => {
     const [db, before] = [databases.unwatched, await presented('unwatched')];
     await renew('unwatched');
-    await soon(async () => JSON.stringify(await db.why()), 5 * MINUTE).toContain('CertificateNotReloaded');
+    await eventually(async () => expect(JSON.stringify(await db.why())).toContain('CertificateNotReloaded'));
     const metrics = () => cluster.kube.ok(['get', '--raw', '/metrics']);
-    await soon(metrics, 8 * MINUTE).toMatch(/^perdure_member_certificate_outdated\{namespace="unwatched"/m);
+    const outdated = /^perdure_member_certificate_outdated\{namespace="unwatched"/m;
+    await eventually(async () => expect(await metrics()).toMatch(outdated), 8 * MINUTE);
     expect(await presented('unwatched')).toBe(before);
   });
 });

@@ -67,8 +67,6 @@ describe.skipIf(!kubectl || !has('prometheus'))('a rollout that watches metrics'
     };
     const policy = { apiVersion: 'perdure.dev/v1alpha1', kind: 'DataPolicy', metadata: { name: SET }, spec };
     await install(db.kube, [...readManifests(join(root, 'examples', SET, `${SET}.yaml`)), policy]);
-    await db.settled(3, OLD);
-    await db.startWriting();
   });
   afterEach(({ task }) => db.tellOf(task));
   afterAll(async () => {
@@ -78,6 +76,8 @@ describe.skipIf(!kubectl || !has('prometheus'))('a rollout that watches metrics'
   });
 
   it('stops after one member of a version that is Ready but slow, and lets it be undone', async () => {
+    await db.settled(3, OLD);
+    await db.startWriting();
     await update([{ name: 'NODE_OPTIONS', value: `--import=data:text/javascript;base64,${btoa(SLOW)}` }]);
     await heldWith('MetricBreached');
     expect([await db.tags(), (await db.status()).health.state]).toEqual([[OLD, OLD, NEW], 'healthy']);

@@ -18,7 +18,9 @@ it('every covered alert has a provocation that expects its code', () => {
 });
 
 it('every finding about clients is provoked', () => {
-  expect(Object.keys(clients).filter((code) => !Object.values(provoked).includes(code))).toEqual([]);
+  // tests/databases/certificates.test.ts provokes the last one, which needs a Secret.
+  const codes = [...Object.values(provoked), 'CertificateNotReloaded'];
+  expect(Object.keys(clients).filter((code) => !codes.includes(code))).toEqual([]);
 });
 
 it('every provoked code exists', () => {

@@ -71,6 +71,7 @@ const ADAPTERS = [
   /^dns\/(server|adapters\/)/,
   /^proxy\/adapters\//,
   /^operations\/backup\/(stores|age|direct\/agent)\//,
+  /^operations\/members\/certificates\/handshake\.ts$/,
   /^operations\/operator\/(keys|metrics-server|registration|run|webhook-server)\.ts$/,
   /^cluster\//,
   /^ui\//,

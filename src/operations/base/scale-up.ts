@@ -8,8 +8,7 @@ import type { ActionStatus } from './data-policy.ts';
  * - `rebalance` gives the new members their share of the data.
  * - `cancelJoin` and `cancelRebalance` leave no half-made change behind when one of those is no longer wanted.
  */
-export const SCALE_UP_ACTIONS = ['setAside', 'join', 'cancelJoin', 'rebalance', 'cancelRebalance'] as const;
-export type ScaleUpActionName = (typeof SCALE_UP_ACTIONS)[number];
+export type ScaleUpActionName = 'setAside' | 'join' | 'cancelJoin' | 'rebalance' | 'cancelRebalance';
 export type ScaleUpAction = ActionStatus<ScaleUpActionName>;
 
 export interface ScaleUpSpec {

@@ -112,7 +112,7 @@ const spec = object('How the StatefulSet is rolled out, drained and scaled down.
     restart: flag('Restart a member, through the gates of an eviction, if a reload has no effect. Default true.'),
   }),
   scaleUp: object(
-    'What happens to the pods that a scale-up adds. For etcd, MongoDB, Redis Cluster, Kafka and Cassandra.',
+    'What happens to the pods that a scale-up adds. A profile that cannot add members ignores it.',
     {
       join: flag(
         'Add them to the membership, one at a time. The claims that a scale-down leaves are kept under other names.',

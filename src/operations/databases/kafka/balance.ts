@@ -7,7 +7,7 @@ const ENOUGH = 0.95;
 /** The weight that every replica has besides its size, as a share of the average size. It spreads empty ones too. */
 const BASE_WEIGHT = 0.1;
 
-export interface Balance {
+interface Balance {
   /** The IDs of all brokers, and of the new ones among them. */
   readonly brokers: readonly number[];
   readonly newBrokers: readonly number[];

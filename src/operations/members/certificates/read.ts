@@ -22,7 +22,7 @@ const MAX_PORTS = 3;
 /** `none`: the pod has no certificate in a Secret. `unknown`: that or the served one could not be read or matched. */
 export type CertificateReading = CertificateFacts | 'none' | 'unknown';
 
-export interface CertificateAccess extends Pick<DatabaseAccess, 'profile' | 'transport'> {
+interface CertificateAccess extends Pick<DatabaseAccess, 'profile' | 'transport'> {
   readonly client: Pick<Client, 'get'> & PodPorts;
   readonly clock: Clock;
   /** Whether a Secret that the container cannot see as it changes may be read from the API server. */

@@ -30,7 +30,7 @@ export interface LeftClaims {
  */
 export type KeepClaims = (left: LeftClaims) => Promise<string | null>;
 
-export interface ScaleUpMeans {
+interface ScaleUpMeans {
   readonly client: Client;
   readonly database: DatabaseClient;
   readonly keepClaims?: KeepClaims | undefined;
