@@ -35,7 +35,7 @@ describe.skipIf(!kubectl || !has('prometheus'))('a rollout that watches metrics'
   function startPrometheus() {
     const access = {
       tls_config: { insecure_skip_verify: true },
-      authorization: { credentials: cluster.perdure.credentials.administratorToken },
+      authorization: { type: 'Bearer', credentials: cluster.perdure.credentials.administratorToken },
     };
     const discovery = { url: `${cluster.perdure.state.server}/metrics/targets`, refresh_interval: '5s', ...access };
     const scrape_configs = [{ job_name: 'cluster', scrape_interval: '10s', http_sd_configs: [discovery], ...access }];
