@@ -5,7 +5,7 @@ import type { TrialSet } from '../rig/trials/trial-set.ts';
 import { adapterOf } from '../rig/writer.ts';
 
 const SET = 'cassandra-a';
-const BALLAST = "du -ck /var/lib/cassandra/data/shop/ballast-*/*-Data.db | tail -n 1 | cut -f 1";
+const BALLAST = 'du -ck /var/lib/cassandra/data/shop/ballast-*/*-Data.db | tail -n 1 | cut -f 1';
 const names = async (t: TrialSet): Promise<string[]> => (await t.pods()).map(({ metadata }) => metadata.name);
 
 describeScaling({
@@ -15,7 +15,8 @@ describeScaling({
   // One rack, so that all nodes get the same share.
   adapt({ kind, metadata, data, spec }) {
     if (kind === 'DataPolicy') Object.assign(spec, { observeSeconds: 10, connection: { timeoutSeconds: 180 } });
-    if (kind === 'ConfigMap') Object.assign(data, { CASSANDRA_SEEDS: `${SET}-0.cassandra`, CASSANDRA_NUM_TOKENS: '64' });
+    if (kind === 'ConfigMap')
+      Object.assign(data, { CASSANDRA_SEEDS: `${SET}-0.cassandra`, CASSANDRA_NUM_TOKENS: '64' });
     if (kind === 'StatefulSet') spec.replicas = metadata.name === SET ? 3 : 0;
   },
   client: { adapter: adapterOf('cassandra'), packages: ['cassandra-driver@4.8.0'], env: { HOSTS: 'cassandra' } },
@@ -25,5 +26,6 @@ describeScaling({
     const addresses = [...ring.matchAll(/^[UD][NLJM]\s+(\S+)/gm)].map(([, address]) => address);
     return addresses.map((address) => pods.find(({ status }) => status.podIP === address)?.metadata.name ?? `${SET}-?`);
   },
-  loads: async (t) => Promise.all((await names(t)).map(async (pod) => Number(await t.sh(pod, `nodetool flush shop; ${BALLAST}`)))),
+  loads: async (t) =>
+    Promise.all((await names(t)).map(async (pod) => Number(await t.sh(pod, `nodetool flush shop; ${BALLAST}`)))),
 });

@@ -8,7 +8,8 @@ import { imageOf } from '../rig/trials/trial.ts';
 import type { TrialSet } from '../rig/trials/trial-set.ts';
 import { adapterOf } from '../rig/writer.ts';
 
-const entries = async (t: TrialSet) => JSON.parse(await t.exec('etcd-0', ['etcdctl', 'member', 'list', '-w', 'json'])).members;
+const entries = async (t: TrialSet) =>
+  JSON.parse(await t.exec('etcd-0', ['etcdctl', 'member', 'list', '-w', 'json'])).members;
 const voters = async (t: TrialSet) => (await entries(t)).filter(({ isLearner }) => !isLearner);
 
 describeScaling({

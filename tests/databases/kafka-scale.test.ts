@@ -31,7 +31,8 @@ describeScaling({
     if (kind !== 'StatefulSet' || metadata.name !== 'kafka') return;
     const [container] = spec.template.spec.containers;
     container.command = ['sh', '-c', START];
-    container.env.find(({ name }) => name === 'KAFKA_ADVERTISED_LISTENERS').value += ',CONTROLLER://$(POD_NAME).kafka:9093';
+    container.env.find(({ name }) => name === 'KAFKA_ADVERTISED_LISTENERS').value +=
+      ',CONTROLLER://$(POD_NAME).kafka:9093';
   },
   client: {
     adapter: adapterOf('kafka'),
@@ -41,7 +42,7 @@ describeScaling({
   async prepare(t) {
     await tool(t, 'topics', '--create --topic orders --partitions 10');
     const records = '--num-records 20000 --record-size 1000 --throughput -1';
-    const settings = "bootstrap.servers=localhost:9092 partitioner.adaptive.partitioning.enable=false";
+    const settings = 'bootstrap.servers=localhost:9092 partitioner.adaptive.partitioning.enable=false';
     await t.sh('kafka-0', `kafka-producer-perf-test.sh --topic orders ${records} --producer-props ${settings}`);
   },
   sizes: [3, 5],
@@ -51,7 +52,7 @@ describeScaling({
     return [...quorum.matchAll(/^(\d+)\s.*(Leader|Follower)\s*$/gm)].map(([, id]) => `kafka-${id}`);
   },
   async loads(t) {
-    const kibibytes = "du -ck $KAFKA_LOG_DIRS/orders-*[0-9] | tail -n 1 | cut -f 1";
+    const kibibytes = 'du -ck $KAFKA_LOG_DIRS/orders-*[0-9] | tail -n 1 | cut -f 1';
     return Promise.all((await t.pods()).map(async ({ metadata }) => Number(await t.sh(metadata.name, kibibytes))));
   },
 });

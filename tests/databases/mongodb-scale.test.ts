@@ -3,7 +3,8 @@ import { describeScaling } from '../rig/trials/scale-trial.ts';
 import { adapterOf } from '../rig/writer.ts';
 
 const HOSTS = [0, 1, 2].map((ordinal) => `mongodb-${ordinal}.mongodb`);
-const FULL_MEMBERS = 'rs.conf().members.filter((m) => m.votes === 1 && m.priority === 1 && !m.hidden).map((m) => m.host.split(".")[0])';
+const FULL_MEMBERS =
+  'rs.conf().members.filter((m) => m.votes === 1 && m.priority === 1 && !m.hidden).map((m) => m.host.split(".")[0])';
 
 describeScaling({
   profile: 'mongodb',
@@ -16,7 +17,8 @@ describeScaling({
   adapt({ kind, spec, data }) {
     if (kind === 'DataPolicy') spec.connection = { timeoutSeconds: 120 };
     // As with most charts, only the first three members join by themselves.
-    if (kind === 'ConfigMap') data['start.sh'] = data['start.sh'].replace('(until ', '([ "${POD_NAME##*-}" -lt 3 ] || exit; until ');
+    if (kind === 'ConfigMap')
+      data['start.sh'] = data['start.sh'].replace('(until ', '([ "${POD_NAME##*-}" -lt 3 ] || exit; until ');
   },
   sizes: [3, 5],
   members: (t) => evaluate(t.kube, 'mongodb-0', FULL_MEMBERS, `rs0/${HOSTS}`),

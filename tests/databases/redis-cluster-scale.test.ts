@@ -16,7 +16,11 @@ async function masters(t: TrialSet) {
 describeScaling({
   profile: 'redis-cluster',
   images: [imageOf('valkey/valkey:9.1.0', fromConda('valkey-server=9.1.0', 'valkey-server'))],
-  client: { adapter: adapterOf('redis'), packages: ['ioredis@5.8.2'], env: { CLUSTER: 'redis-cluster', PASSWORD: 'change-me' } },
+  client: {
+    adapter: adapterOf('redis'),
+    packages: ['ioredis@5.8.2'],
+    env: { CLUSTER: 'redis-cluster', PASSWORD: 'change-me' },
+  },
   async prepare(t) {
     await t.kube.ok(['wait', '--for=condition=Complete', 'job/redis-cluster-create', '--timeout=200s']);
     // Each master takes the keys of its own slots, and rejects the others.
@@ -28,7 +32,9 @@ describeScaling({
     const lines = (await cli(t, 'redis-cluster-0', 'CLUSTER', 'NODES')).split('\n');
     const pods = await t.pods();
     const inShard = lines.filter((line) => / connected \d|slave/.test(line));
-    return inShard.map((line) => pods.find(({ status }) => line.includes(` ${status.podIP}:`))?.metadata.name ?? 'redis-cluster-?');
+    return inShard.map(
+      (line) => pods.find(({ status }) => line.includes(` ${status.podIP}:`))?.metadata.name ?? 'redis-cluster-?',
+    );
   },
   loads: async (t) => Promise.all((await masters(t)).map(async (pod) => Number(await cli(t, pod, 'DBSIZE')))),
   hasQuorum: async (t) => !/cluster_state:fail/.test(await cli(t, 'redis-cluster-0', 'CLUSTER', 'INFO')),

@@ -44,9 +44,7 @@ it('keeps the volume under another claim, wherever it is killed, and the member 
 
 it('changes nothing if the database counts the member, or cannot tell', async () => {
   expect(await run(keep, await request(async () => true))).toBe(null);
-  await expect(run(keep, await request(() => Promise.reject(new Error('no leader'))))).rejects.toThrow(
-    'no leader',
-  );
+  await expect(run(keep, await request(() => Promise.reject(new Error('no leader'))))).rejects.toThrow('no leader');
   expect([await holders(), await run(listKeptVolumes, inNamespace)]).toEqual([['data-db-1'], []]);
 });
 
