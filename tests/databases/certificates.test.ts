@@ -44,6 +44,7 @@ const SERVERS = {
   },
   // As charts do to give the key another owner. Only a restart helps.
   copied: { ...redis('/tmp'), start: `cp /tls/tls.* /tmp; ${redis('/tmp').start}` },
+  lapsed: redis('/tls'),
   unwatched: redis('/tls'),
 };
 const RELOADING = ['postgresql', 'mariadb', 'redis', 'etcd'];
@@ -143,6 +144,16 @@ describe.skipIf(!kubectl || !etcd || !mariadbImage())('renewed certificates', ()
     await eventually(async () => expect((await db.status()).timeline).toContainEqual(served), 8 * MINUTE);
     expect(await uidOf('copied')).not.toBe(uid);
     await verify('copied');
+  });
+
+  it.concurrent('are loaded after the former one has expired', { timeout: 40 * MINUTE }, async () => {
+    const uid = await uidOf('lapsed');
+    const brief = await renew('lapsed', issuer.issue('db', Date.now() - 1000, Date.now() + 3 * MINUTE));
+    await eventually(async () => expect(await presented('lapsed')).toBe(brief));
+    await eventually(() => expect(verify('lapsed')).rejects.toThrow());
+    await renew('lapsed');
+    await eventually(() => verify('lapsed'));
+    expect(await uidOf('lapsed')).toBe(uid);
   });
 
   it.concurrent('are only reported without the opt-in', { timeout: 40 * MINUTE }, async () => {

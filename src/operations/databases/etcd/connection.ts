@@ -51,6 +51,7 @@ export const isSet = (container: Container, flag: string): boolean =>
 export function expandedSetting(member: Peer, flag: string): string | undefined {
   const value = settingOf(member.container, flag);
   if (value !== undefined) return expanded(value, member);
+  if (!isSet(member.container, flag)) return undefined;
   const field = expanded(`$${nameOf('ETCD', flag)}`, member);
   return field.includes('$') ? undefined : field;
 }

@@ -8,5 +8,10 @@ const RELOAD = `reply=$(cli CONFIG SET tls-cert-file "$(cli CONFIG GET tls-cert-
 
 export const TLS: TlsDriver = {
   port: 6379,
-  reload: (session, member) => session.exec(member, shell([...LOGIN, RELOAD])),
+  reload: (session, member) =>
+    session.exec(member, shell([...LOGIN, RELOAD])).catch((error: Error) => {
+      // The old certificate has expired, or its CA has left the Secret. The connection stays in the pod.
+      if (!error.message.includes('certificate verify failed')) throw error;
+      return session.exec(member, shell(['PERDURE_TLS_INSECURE=1', ...LOGIN, RELOAD]));
+    }),
 };
