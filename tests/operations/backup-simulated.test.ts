@@ -382,7 +382,9 @@ describe('an interrupted restore', () => {
   it('does not present its earlier checks as current once the data has served', async () => {
     const onProgress = ({ step }) => expect(step).not.toBe('check');
     await expect(load({ namespace: 'copy' }, (context) => ({ ...context, onProgress }))).rejects.toThrow();
-    const { warnings, checks } = await load({ namespace: 'copy' });
+    await cluster.advance(3 * 3_600_000);
+    const { warnings, checks, text } = await load({ namespace: 'copy' });
+    expect(text).toMatch(/answered after \d+ s in an interrupted run, but the restore was complete only after 3h/);
     expect(warnings.join()).toContain('nothing is loaded now');
     expect(checks[0].detail).toContain('earlier run');
   });

@@ -172,15 +172,13 @@ export class Execution {
   }
 
   async #abortSwap(): Promise<Run['undoes']> {
-    const { context, journal } = this.#run;
+    const { context, journal, hasAnswered } = this.#run;
     // A failed restore normally swaps the old volumes back in. The restored volumes stay if:
     // - an earlier run put them into service, perhaps long ago,
     // - the last step has begun, so their data has passed its checks, or
     // - the restore was cancelled after the workload had started.
     const stays =
-      this.#plan.state.rtoSeconds !== undefined ||
-      this.#begun.has('finish') ||
-      (context.signal.aborted && journal.state.phase === 'committed');
+      hasAnswered || this.#begun.has('finish') || (context.signal.aborted && journal.state.phase === 'committed');
     return abortSwap({ ...this.#run, context: { ...context, signal: journal.lost.signal } }, stays);
   }
 

@@ -297,6 +297,7 @@ export async function planOf(context: Context, request: Request): Promise<Plan> 
     moverImage,
     keyFile,
     undoes: request.undoes,
+    hasAnswered: state.rtoSeconds !== undefined,
     found,
   };
   // What an interrupted restore has left behind counts against the quotas until this one removes it.

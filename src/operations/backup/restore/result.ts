@@ -97,9 +97,11 @@ interface Outcome extends Pick<RestoreResult, 'startedAt' | 'rtoSeconds' | 'hold
   readonly checks: readonly Check[];
   /** What the workload did, such as "became Ready". If it was not started, `stopped` gives the reason. */
   readonly did: string | { readonly stopped: string };
+  /** The present time, if the workload did that in an earlier run. Nothing shows that it has served in between. */
+  readonly resumedAt: number | undefined;
 }
 
-function summaryOf({ backup, at, test, subject, did, isLogUnproved, checks, ...figures }: Outcome) {
+function summaryOf({ backup, at, test, subject, did, resumedAt, isLogUnproved, checks, ...figures }: Outcome) {
   const { startedAt, rtoSeconds, holdsUntil } = figures;
   const passed = checks.flatMap(({ name, result }) => (result === 'passed' ? name : []));
   const isLive = isOfLiveFiles(backup.status.consistency, passed);
@@ -119,8 +121,11 @@ function summaryOf({ backup, at, test, subject, did, isLogUnproved, checks, ...f
   const consistency = CONSISTENCY[backup.status.consistency ?? 'application-consistent'];
   const holds = `${scope}${consistency} until ${holdsUntil}, ${age}`;
   const who = test ? `${verdict}: it` : subject;
-  const what =
-    typeof did === 'string' ? `${did} after ${seconds} s (RTO)` : `was restored but not started (${did.stopped})`;
+  const time =
+    resumedAt === undefined
+      ? `${seconds} s (RTO)`
+      : `${seconds} s in an interrupted run, but the restore was complete only after ${humanDuration(resumedAt - parseTime(startedAt))}`;
+  const what = typeof did === 'string' ? `${did} after ${time}` : `was restored but not started (${did.stopped})`;
   return {
     ...figures,
     verified,
@@ -132,6 +137,9 @@ function summaryOf({ backup, at, test, subject, did, isLogUnproved, checks, ...f
     text: `${who} ${what}, with ${holds}${onlyBaseVerified && !test ? '; only the base was verified' : ''}`,
   };
 }
+
+const resumedAt = ({ context, hasAnswered }: Omit<Run, 'journal'>): number | undefined =>
+  hasAnswered ? context.clock.now() : undefined;
 
 export function resultOf(run: Run): RestoreResult {
   const { context, stored, target, journal, at, found } = run;
@@ -158,6 +166,7 @@ export function resultOf(run: Run): RestoreResult {
       test,
       subject,
       did,
+      resumedAt: resumedAt(run),
       startedAt,
       rtoSeconds,
       evidence,
@@ -174,7 +183,7 @@ export function resultOf(run: Run): RestoreResult {
 /** Combines the results of an application's workloads. The application is verified if all workloads with data are. */
 export function applicationResult(
   { stored: { backup, address }, namespace, test, at, startedAt }: Request,
-  parts: readonly { readonly run: Pick<Run, 'target'>; readonly result: RestoreResult }[],
+  parts: readonly { readonly run: Omit<Run, 'journal'>; readonly result: RestoreResult }[],
 ): RestoreResult {
   const withData = parts.filter(({ run: { target } }) => target.commands !== undefined || target.volumes.length > 0);
   const stopped = parts.map(({ run }) => run.target.staysStopped).find((reason) => reason !== undefined);
@@ -191,6 +200,7 @@ export function applicationResult(
     holdsUntil: backup.status.holdsUntil,
     rpoFrom: 'description',
     did: stopped ? { stopped } : 'became Ready',
+    resumedAt: parts.map(({ run }) => resumedAt(run)).find((time) => time !== undefined),
     rtoSeconds: Math.max(...parts.map(({ result }) => result.rtoSeconds)),
     evidence: weakestEvidence(withData.map(({ result }) => result.evidence)),
   });

@@ -45,6 +45,8 @@ export interface Run extends Pick<Recorded, 'adaptPod'> {
    * failed restore. `unused` data is replaced without being saved first.
    */
   readonly undoes?: 'used' | 'unused' | undefined;
+  /** True if the data had already answered in the earlier run that this one resumes. */
+  readonly hasAnswered: boolean;
   /** Set during an in-place restore, until the new volumes are filled. */
   readonly staging?: Staging | undefined;
   /**
