@@ -12,7 +12,7 @@ import { relatedSets } from '../workload/database.ts';
 import { deleteUnchanged } from './effects.ts';
 import { ownObject } from './permits.ts';
 import type { JournalState, OperationRecord } from './record.ts';
-import { setsIn, unfinishedSwap, type VolumeSet } from './swap/volume-set.ts';
+import { setsIn, sidesOf, unfinishedSwap } from './swap/volume-set.ts';
 
 /** Identifies a journal. There is one journal for each operation and workload. */
 export interface JournalKey {
@@ -87,7 +87,7 @@ export async function checkNoRival(context: Context, key: JournalKey): Promise<v
   const related = locksDatabase ? await relatedSets(context, namespace, workload) : [];
   // A swap across a migration has the lock of only one of its two names. A restore checks for such a swap itself.
   const sets = key.operation === 'change' ? await setsIn(context, namespace).catch(unlessForbidden) : null;
-  const sides = Object.values<VolumeSet>({ ...unfinishedSwap(sets ?? [], workload) }).map((set) => set.workload);
+  const sides = sidesOf(unfinishedSwap(sets ?? [], workload)).map((set) => set.workload);
   for (const name of new Set([workload, ...[...related, ...sides].map(({ metadata }) => metadata.name ?? '')]))
     for (const operation of ['change', 'restore'] as const) {
       if (name === workload && operation === key.operation) continue;

@@ -1,7 +1,6 @@
 // When an operation such as a restore replaces a workload's volumes, it keeps the old ones under other claims. This
 // file lists and locks those kept volumes.
 
-import { PODS } from '../../client/resources.ts';
 import { type Context, contextOf, type OperationContext, OperationError } from '../base/context.ts';
 import { unlessForbidden } from '../base/reads.ts';
 import { listed } from '../base/text.ts';
@@ -9,17 +8,23 @@ import { uidsOf } from '../workload/claims.ts';
 import { nameOf, typed } from '../workload/objects.ts';
 import { MOVER_LABEL, podsIn } from '../workload/pods/claims.ts';
 import { referenceTo } from '../workload/workload.ts';
-import { deleteObject } from './effects.ts';
 import { abandonedJournal } from './journal.ts';
-import { underLock } from './permits.ts';
 import type { RestoreRecord } from './record.ts';
 import type { Acceptance } from './risks.ts';
 import { parkedBindings } from './swap/bindings.ts';
 import { type SwapLock, withSwapLock } from './swap/lock.ts';
 import { missingPermission } from './swap/preflight.ts';
 import { claimsIn, whyLost } from './swap/rebind.ts';
-import { holdersOf } from './swap/stop.ts';
-import { setName, setsIn, unfinishedSwap, type VolumeSet, volumesCommand, workloadNamedIn } from './swap/volume-set.ts';
+import { deletePod, holdersOf } from './swap/stop.ts';
+import {
+  setName,
+  setsIn,
+  sidesOf,
+  unfinishedSwap,
+  type VolumeSet,
+  volumesCommand,
+  workloadNamedIn,
+} from './swap/volume-set.ts';
 
 export interface KeptVolumes {
   readonly name: string;
@@ -47,13 +52,10 @@ export interface UseVolumesOptions extends VolumesOptions {
   readonly discard?: boolean | undefined;
 }
 
-export const isSwapping = (set: VolumeSet, all: readonly VolumeSet[]): boolean =>
-  Object.values({
-    ...unfinishedSwap(
-      all.filter(({ namespace }) => namespace === set.namespace),
-      nameOf(set.workload),
-    ),
-  }).includes(set);
+export function isSwapping(set: VolumeSet, all: readonly VolumeSet[]): boolean {
+  const neighbours = all.filter(({ namespace }) => namespace === set.namespace);
+  return sidesOf(unfinishedSwap(neighbours, nameOf(set.workload))).includes(set);
+}
 
 /** Lists kept volumes, oldest first, in one namespace or in all. */
 export async function listKeptVolumes(
@@ -90,11 +92,12 @@ export async function listKeptVolumes(
 export async function unmount(context: Context, set: VolumeSet): Promise<void> {
   const { namespace } = set;
   const claims = parkedBindings(set).map(({ claim }) => nameOf(claim));
-  for (const { metadata } of holdersOf(claims, await podsIn(context, namespace))) {
+  for (const pod of holdersOf(claims, await podsIn(context, namespace))) {
+    const { metadata } = pod;
     if (metadata.deletionTimestamp) continue;
     if (metadata.labels?.[MOVER_LABEL] === undefined)
       throw new OperationError(`pod ${metadata.name} uses a claim of ${setName(set)}. Delete it first`);
-    await deleteObject(context, { ...PODS, namespace }, { metadata }, underLock(context));
+    await deletePod(context, pod);
   }
 }
 

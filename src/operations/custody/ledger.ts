@@ -9,8 +9,8 @@ import { isStatus } from '../../schema/status.ts';
 import type { Context } from '../base/context.ts';
 import type { KnownData } from '../base/member-facts.ts';
 import type { ConfigMap } from '../base/observed.ts';
-import type { Loss } from '../base/recorded-loss.ts';
-import { ledgerName } from '../base/recorded-loss.ts';
+import { nullIfMissing } from '../base/reads.ts';
+import { type Loss, ledgerName } from '../base/recorded-loss.ts';
 import { deleteUnchanged } from './effects.ts';
 import type { FileSample } from './file-sample.ts';
 import type { Standing } from './outcome.ts';
@@ -84,9 +84,7 @@ function parse(record: KubeObject | null): Ledger {
 }
 
 const read = ({ client }: Context, place: Place): Promise<KubeObject | null> =>
-  client
-    .get<ConfigMap>(targetOf(place), ledgerName(place))
-    .catch((error: unknown) => (isStatus(error, 'NotFound') ? null : Promise.reject(error)));
+  client.get<ConfigMap>(targetOf(place), ledgerName(place)).catch(nullIfMissing);
 
 export const readLedger = async (context: Context, place: Place): Promise<Ledger> => parse(await read(context, place));
 

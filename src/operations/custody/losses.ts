@@ -3,8 +3,7 @@
 
 import type { KnownData } from '../base/member-facts.ts';
 import { type Reason, reason } from '../base/reason.ts';
-import type { Loss } from '../base/recorded-loss.ts';
-import { appliesTo, lossesOn } from '../base/recorded-loss.ts';
+import { appliesTo, type Loss, lossesOn } from '../base/recorded-loss.ts';
 import type { Ledger } from './ledger.ts';
 import { flagFor } from './risks.ts';
 

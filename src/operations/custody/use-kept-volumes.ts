@@ -34,7 +34,7 @@ import { withSwapLock } from './swap/lock.ts';
 import { checkCanStop } from './swap/preflight.ts';
 import { examineReplicas } from './swap/replica-data.ts';
 import { checkReplicaSets, returnReplicaSets, startReplicaSets, stopReplicaSets } from './swap/replica-sets.ts';
-import { isCommitted, withoutLost } from './swap/run-swap.ts';
+import { hasAllVolumes, isCommitted } from './swap/run-swap.ts';
 import { checkServicesFollow } from './swap/services.ts';
 import { whyReplicaMayLead } from './swap/stale-replicas.ts';
 import { useSet } from './swap/swap.ts';
@@ -47,7 +47,6 @@ import {
   setName,
   unfinishedSwap,
   type VolumeSet,
-  volumeNames,
   workloadNamedIn,
 } from './swap/volume-set.ts';
 import { unfinishedWork } from './unfinished.ts';
@@ -167,8 +166,7 @@ async function otherLockOf(context: Context, set: VolumeSet): Promise<(() => Pro
 
 /** Helm deletes a claim that leaves its chart. @throws OperationError if that has left a swap with nothing to finish */
 async function endIfDeleted(context: Context, { incoming, outgoing }: Swap): Promise<void> {
-  const isWhole = volumeNames(await withoutLost(context, incoming)).length === volumeNames(incoming).length;
-  if (isWhole || (await isCommitted(context, outgoing))) return;
+  if ((await hasAllVolumes(context, incoming)) || (await isCommitted(context, outgoing))) return;
   const { external } = outgoing.migration ?? {};
   for (const each of [incoming, ...(external ? [outgoing] : [])]) await forgetSet(context, each);
   const rest = external

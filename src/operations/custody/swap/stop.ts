@@ -62,6 +62,13 @@ export async function disownClaims(context: Context, namespace: string, workload
       });
 }
 
+export const deletePod = (
+  context: Context,
+  pod: Pod,
+  options: { readonly gracePeriodSeconds?: number } = {},
+): Promise<void> =>
+  deleteObject(context, { ...PODS, namespace: pod.metadata.namespace ?? '' }, pod, underLock(context), options);
+
 /**
  * Deletes the pods that are not Ready, if there are several. With `OrderedReady`, the StatefulSet controller does not
  * remove an unready pod while a pod with a lower ordinal is unready too, so the scale-down could wait forever.
@@ -69,8 +76,7 @@ export async function disownClaims(context: Context, namespace: string, workload
 async function unblockScaleDown(context: Context, pods: readonly Pod[]): Promise<void> {
   const broken = pods.filter((pod) => !isReady(pod));
   if (broken.length < 2 || pods.some(isTerminating)) return;
-  for (const pod of broken)
-    await deleteObject(context, { ...PODS, namespace: pod.metadata.namespace ?? '' }, pod, underLock(context));
+  for (const pod of broken) await deletePod(context, pod);
 }
 
 /**
@@ -84,9 +90,7 @@ async function dropKilled(context: Context, pods: readonly Pod[]): Promise<void>
     context.warn(
       `node ${pod.spec.nodeName} cannot stop ${nameOf(pod)}, so the pod is removed. Check that node's disks`,
     );
-    await deleteObject(context, { ...PODS, namespace: pod.metadata.namespace ?? '' }, pod, underLock(context), {
-      gracePeriodSeconds: 0,
-    });
+    await deletePod(context, pod, { gracePeriodSeconds: 0 });
   }
 }
 
@@ -100,10 +104,7 @@ function onlyReads({ spec: { volumes = [], containers } }: Pod): boolean {
 /** Removes the read-only movers whose node is down. They would hold their claims for good, and can harm no data. */
 export async function dropLostReaders(context: Context, pods: readonly Pod[]): Promise<void> {
   for (const pod of pods.filter((each) => each.metadata.labels?.[MOVER_LABEL] !== undefined && onlyReads(each)))
-    if ((await whyCannotStop(context, [pod])) !== undefined)
-      await deleteObject(context, { ...PODS, namespace: pod.metadata.namespace ?? '' }, pod, underLock(context), {
-        gracePeriodSeconds: 0,
-      });
+    if ((await whyCannotStop(context, [pod])) !== undefined) await deletePod(context, pod, { gracePeriodSeconds: 0 });
 }
 
 /**

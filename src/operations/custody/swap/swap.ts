@@ -26,8 +26,7 @@ import { deleteAliases } from '../migration/aliases.ts';
 import { freeClaimNames, holdFormerNames } from '../migration/placeholders.ts';
 import { hasSameLayout, liveRivals, passOnSuccessor } from '../migration/sides.ts';
 import { closeExternal, departureFor, startSide } from '../migration/switch.ts';
-import type { Permit } from '../permits.ts';
-import { neverServed } from '../permits.ts';
+import { neverServed, type Permit } from '../permits.ts';
 import { isClaimOfAny, parkedBindings, sortNewcomers } from './bindings.ts';
 import { withLossesOf } from './format-1.ts';
 import { withPresentFields } from './immutable-fields.ts';
@@ -47,6 +46,7 @@ import {
   secretOf,
   setName,
   setsIn,
+  sidesOf,
   unfinishedSwap,
   updateSet,
   VOLUME_SET_LABEL,
@@ -313,7 +313,7 @@ export async function useSet(
   const incoming = await remainsOf(context, wanted, isUndo);
   const { namespace, workload } = incoming;
   const unfinished = unfinishedSwap(await setsIn(context, namespace), nameOf(workload));
-  const others = Object.values<VolumeSet>({ ...unfinished }).filter(({ id }) => id !== incoming.id);
+  const others = sidesOf(unfinished).filter(({ id }) => id !== incoming.id);
   if (others.length > 1)
     throw new OperationError(`another swap is unfinished. Undo it first: ${commandFor('use', unfinished!.outgoing)}`);
   const objects = await objectsOf(context, incoming);

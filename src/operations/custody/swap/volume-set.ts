@@ -211,3 +211,6 @@ export function unfinishedSwap(sets: readonly VolumeSet[], workload: string): Sw
     own.filter(({ id }) => id === outgoing.replacedBy).map((incoming) => ({ outgoing, incoming })),
   )[0];
 }
+
+/** The two sets of a swap, or none if there is no swap. */
+export const sidesOf = (swap: Swap | undefined): readonly VolumeSet[] => (swap ? [swap.outgoing, swap.incoming] : []);
