@@ -48,6 +48,11 @@ const EMPTIED = {
   first: '[ "$HOSTNAME" != db-0 ] || printf "*1\\r\\n\\$8\\r\\nFLUSHALL\\r\\n" >>$(ls /data/*/*.incr.aof)',
 };
 
+const TRUNCATED = { from: APPENDS, first: '[ "$HOSTNAME" != db-0 ] || : >$(ls /data/*/*.incr.aof)' };
+const RESAVE = `redis-server --dir /data --port 0 --unixsocket /tmp/socket --repl-backlog-ttl 1 &
+until redis-cli -s /tmp/socket info | grep repl_backlog_active:0; do sleep 0.2; done
+redis-cli -s /tmp/socket shutdown save; wait`;
+
 let cluster = null;
 let count = 0;
 
@@ -172,17 +177,55 @@ describe.skipIf(!canRun)('a Redis master', { concurrent: true }, () => {
     expect(await sh('db-0', 'ls -A /data')).not.toContain('perdure');
   });
 
-  it('that starts empty after Ctrl-C gets its data back only with consent', async (test) => {
-    const { namespace, after, keysOf, expectFormerData } = await install(WAYS['names another snapshot'], test);
+  /** Presses Ctrl-C while the master shuts down. Returns a function that runs the command again. */
+  async function interrupt({ namespace, after }) {
     const options = { namespace, name: 'db', manifest: manifestOf(after) };
     const [client, cancelled] = [await connect(cluster), new AbortController()];
     const onProgress = ({ reason = '' }) =>
       reason.startsWith('db-0 is shutting') && cancelled.abort(new Error('interrupted'));
     await expect(recreate(options, { client, onProgress, signal: cancelled.signal })).rejects.toThrow('interrupted');
-    await expect(recreate(options, { client })).rejects.toThrow('--accept later-writes');
+    return (more = {}) => recreate({ ...options, ...more }, { client });
+  }
+
+  it('that starts empty after Ctrl-C gets its data back only with consent', async (test) => {
+    const installed = await install(WAYS['names another snapshot'], test);
+    const { keysOf, expectFormerData } = installed;
+    const rerun = await interrupt(installed);
+    await expect(rerun()).rejects.toThrow('--accept later-writes');
     expect([await keysOf('db-0'), await keysOf('db-1')]).toEqual([0, 200]);
-    await expect(recreate({ ...options, accept: ['later-writes'] }, { client })).rejects.toThrow('in service again');
+    await expect(rerun({ accept: ['later-writes'] })).rejects.toThrow('in service again');
     await expectFormerData();
+  });
+
+  async function interruptAnd(script, way, test) {
+    const installed = await install(way, test);
+    const run = () => installed.sh('db-0', 'redis-cli info server | grep run_id');
+    const former = await run();
+    const rerun = await interrupt(installed);
+    await retry('the master has restarted', async () => expect(await run()).not.toBe(former), 180_000);
+    await until('it has loaded its data', async () => (await installed.sh('db-0', 'redis-cli ping')) === 'PONG');
+    await installed.sh('db-0', script);
+    return { ...installed, rerun };
+  }
+
+  const DELETE_MOST = 'redis-cli del $(seq -f k%g 11 200); redis-cli save';
+  it.for([
+    { from: APPENDS },
+    // Without a backlog, as on a server that has no replica, a snapshot does not name its stream.
+    { from: SAVES, first: `[ "$HOSTNAME" != db-0 ] || { ${RESAVE}; }` },
+  ])('with $from has not lost the keys that clients delete after Ctrl-C', async (way, test) => {
+    const { rerun, keysOf } = await interruptAnd(DELETE_MOST, way, test);
+    const { warnings } = await rerun({ timeoutMs: 180_000 });
+    expect(warnings.join()).toContain('clients have deleted');
+    expect([await keysOf('db-0'), await keysOf('db-1')]).toEqual([10, 10]);
+  });
+
+  it.for([
+    ['is emptied as it starts', EMPTIED, ':'],
+    ['truncates its append-only file', TRUNCATED, 'redis-cli del k1'],
+  ])('that %s after Ctrl-C has lost data', async ([, way, script], test) => {
+    const { rerun } = await interruptAnd(script, way, test);
+    await expect(rerun({ timeoutMs: 30_000 })).rejects.toThrow('came back with');
   });
 
   async function rollOut(way, test) {

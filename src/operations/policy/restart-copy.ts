@@ -138,6 +138,17 @@ export class RestartCopy {
     return judgeStart(copy, { isLossRecorded, source, files, items: this.identity.items, isWatched });
   }
 
+  /** Whether the member seems to have lost data only because clients have removed it since a complete start. */
+  async isEmptiedByClients({ path, source }: DataCopy): Promise<boolean> {
+    const { history = [] } = this.#found.snapshot.data ?? {};
+    const seemsLost = history.some(({ member, lost }) => member === this.#member && lost !== undefined);
+    if (this.#copies === undefined || this.#report?.role !== 'leader' || !seemsLost) return false;
+    // Without this evidence, the loss stands.
+    const printed = await this.#exec(this.#copies.source(path)).catch(() => '');
+    const [loaded, , cause] = printed.split('\n');
+    return loaded === source && cause === 'removed-by-clients';
+  }
+
   /** Restarts the member's container on the copy. It may also fail because the container has ended with its server. */
   putBack({ path }: DataCopy): Promise<unknown> {
     return this.#exec(this.#copies!.putBack(path), PUT_BACK_MS);

@@ -92,6 +92,18 @@ async function withPresentSpec(run: Run, member: string, copy: DataCopy, wrong: 
   return untilLoaded(run, member, id);
 }
 
+/** After an interruption, the history has the number of items from before the stop, which may be long ago. */
+async function withFreshHistory(run: Run, member: string): Promise<RestartCopy> {
+  const { context, journal } = run;
+  const { memory } = journal.state;
+  const history = (memory?.history ?? []).filter((each) => each.member !== member);
+  journal.state = { ...journal.state, memory: { ...memory, history } };
+  context.warn(
+    `${member} has far fewer keys than before its restart. It loaded them all, and clients have deleted some`,
+  );
+  return copiesIn(run, await look(run), member);
+}
+
 /**
  * Waits for a restarted member, and lets its followers connect once it has the data of `copy`. `isWatched` means that
  * this run has just restarted it.
@@ -101,6 +113,8 @@ export async function confirmStart(run: Run, member: string, copy: DataCopy, isW
   const { context, journal, options } = run;
   const { memory, former } = journal.state;
   let copies = await untilLoaded(run, member);
+  const mayBeOutdated = !isWatched && !recordsLoss(run.recalled);
+  if (mayBeOutdated && (await copies.isEmptiedByClients(copy))) copies = await withFreshHistory(run, member);
   const hasOtherData = async (): Promise<boolean> =>
     (await copies.judge(copy, isWatched, accepts(options, 'side-effects'))) === 'other';
   const isAccepted = !isWatched && accepts(options, 'data-loss');

@@ -39,7 +39,8 @@ export interface DataCopies {
   keep(name: string): readonly string[];
   /**
    * Prints a line that names the files from which a server with the running settings loads its data. A second line is
-   * `kept` or `other`, if those files show whether it has loaded the data of the copy at `path`.
+   * `kept` or `other`, if those files show whether it has loaded the data of the copy at `path`. A third is
+   * `removed-by-clients`, if it has loaded as much as the copy has, and clients have removed items since.
    */
   source(path: string): readonly string[];
   /** Sets the server's data aside below `path`, and returns the copy to `source`, for a restart with the former settings. */

@@ -16,6 +16,25 @@ has_evicted() {
 
 record_sizes() { find "$copy" -name '*.aof' -exec ls -ln {} + >"$copy/sizes"; }
 
+# Prints the last of the first $2 bytes of the file $1, in hexadecimal.
+end_of() {
+  skipped=$(($2 > 256 ? $2 - 256 : 0))
+  tail -c "+$((skipped + 1))" "$1" | head -c "$(($2 - skipped))" | od -An -v -tx1 | tr -d ' \n'
+}
+
+# Records what a start with all the data must load: the append-only files up to their present ends, or this many keys.
+record_extent() {
+  if [ "$appends" = yes ]; then
+    for part in "$copy"/*.aof "$copy"/*/*.aof "$copy"/*/*.rdb; do
+      [ -e "$part" ] && size=$(wc -c <"$part") && echo "$size x$(end_of "$part" "$size") $part"
+    done >"$copy/ends"
+  else
+    keys=0
+    for count in $(ask INFO keyspace | sed -n 's/^db[0-9]*:keys=\([0-9]*\).*/\1/p'); do keys=$((keys + count)); done
+    echo "$keys" >"$copy/keys"
+  fi
+}
+
 # Prints the append-only file $1 as the former server left it. It had $2 bytes shortly before that server stopped.
 # Every server begins its writes with SELECT, so if only one follows, that is where the former server's writes end.
 until_the_stop() {
@@ -57,6 +76,7 @@ keep() {
   fi || { rm -rf "$copy"; exit 1; }
   # The next server may append to the same files. Cutting them to these sizes removes its writes.
   [ "$appends" != yes ] || record_sizes
+  record_extent
   ask INFO replication >"$copy/replication"
   eviction_limit >"$copy/eviction-limit"
   date +%s >"$copy/kept-at"
@@ -109,6 +129,24 @@ compare() {
   fi
 }
 
+# Whether the server has loaded as much as the copy $1 has. Before Redis 7, a snapshot leaves no evidence of that.
+has_loaded_all() {
+  if [ "$appends" != yes ]; then
+    loaded=$(field rdb_last_load_keys_loaded "$info") expired=$(field rdb_last_load_keys_expired "$info")
+    [ -n "$loaded" ] && [ "$((loaded + expired))" = "$(cat "$1/keys" 2>/dev/null)" ]
+    return
+  fi
+  [ -s "$1/ends" ] || return
+  while read -r size end part; do
+    # shellcheck disable=SC3013
+    [ "$part" -ef "$source" ] || [ "$part" -ef "${source%/*}/${part##*/}" ] || return
+    [ "x$(end_of "$part" "$size")" = "$end" ] || return
+  done <"$1/ends"
+}
+
+# Whether clients have run a command that can remove a key. Those that a start replays from a file are not counted.
+has_removals() { printf '%s\n' "$stats" | grep -Eq '^cmdstat_[a-z]*(del|unlink|flush|pop|rem|move|trim|expire)'; }
+
 # The server's next save or rewrite replaces the files that it has loaded, so a match is recorded for this process.
 data_source() {
   # Read first, so that the statistics include any save that has written this snapshot.
@@ -118,6 +156,8 @@ data_source() {
   found=$(compare "$1")
   [ "$found" != kept ] || touch "$proof" 2>/dev/null
   printf '%s\n' "$source" "$found"
+  case $found in other | evicted) return ;; esac
+  if has_removals && has_loaded_all "$1"; then echo removed-by-clients; fi
 }
 
 # Turns the copy's append-only files into a snapshot, which a server can load whatever its settings.
