@@ -62,16 +62,20 @@ remove_evictions() {
   record_sizes
 }
 
+# Links the file $1 as $2, even if $1 is a symbolic link. BusyBox's ln has no -L.
+link_file() { ln "$(readlink -f "$1")" "$2"; }
+link_parts() { for part in "$source".*; do link_file "$part" "$1/${part##*/}" || return; done; }
+
 keep() {
   copy=$directory/$1
   [ -e "$source" ] || [ -e "$source.manifest" ] || exit 0
   # Clients may have deleted the last key since the server was queried. An empty start would then be right.
   [ "$appends" = yes ] || cli INFO keyspace | grep -q '^db' || exit 0
   rm -rf "$copy" && mkdir "$copy" || exit 1
-  if [ "$appends" != yes ]; then ln -L "$source" "$copy/dump.rdb"
-  elif [ -z "$folder" ]; then ln -L "$source" "$copy/appendonly.aof"
+  if [ "$appends" != yes ]; then link_file "$source" "$copy/dump.rdb"
+  elif [ -z "$folder" ]; then link_file "$source" "$copy/appendonly.aof"
   else
-    mkdir "$copy/appendonlydir" && ln -L "$source".* "$copy/appendonlydir/" &&
+    mkdir "$copy/appendonlydir" && link_parts "$copy/appendonlydir" &&
       cp "$source.manifest" "$copy/manifest" && mv "$copy/manifest" "$copy/appendonlydir/appendonly.aof.manifest"
   fi || { rm -rf "$copy"; exit 1; }
   # The next server may append to the same files. Cutting them to these sizes removes its writes.
