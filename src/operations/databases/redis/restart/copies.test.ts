@@ -1,8 +1,8 @@
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, lstatSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, expect, it } from 'vitest';
+import { afterAll, describe, expect, it } from 'vitest';
 import COPIES from './copies.sh?raw' with { type: 'text' };
 
 const home = mkdtempSync(join(tmpdir(), 'perdure-aof-'));
@@ -36,4 +36,60 @@ it('does not cut it if the place of the stop is not certain', () => {
   for (const last of [command('SELECT', '1') + DEL, command('SET', 'k', 'SELECT')])
     expect(cut(last + SELECT + DEL)).toBeNull();
   expect(cut(DEL)).toBeNull();
+});
+
+/** Debian's static BusyBox runs its own applets in place of the host's tools, as in an Alpine image. */
+const SHELLS = [['sh'], ['busybox', 'sh']];
+const SERVER = `folder=appendonlydir log=appendonly.aof
+cli() { case $2 in commandstats) echo "cmdstat_$called:calls=1" ;; keyspace) echo db0:keys=200,expires=1 ;; *) echo "$reported" ;; esac; }
+ask() { cli "$@"; }
+field() { printf '%s\\n' "$2" | sed -n "s/^$1://p"; }
+setting() { case $1 in dbfilename) echo dump.rdb ;; appendonly) echo "$logs" ;; *) echo noeviction ;; esac; }`;
+
+describe.for(SHELLS)('with %s', ([program, ...words]) => {
+  const isMissing = spawnSync(program, [...words, '-c', ':']).status !== 0;
+
+  /** Makes the copy of a server's files. Returns a function that tells whether clients are why it now has fewer keys. */
+  function keep(logs) {
+    const directory = mkdtempSync(join(home, 'data-'));
+    const incr = join(directory, 'appendonlydir/appendonly.aof.1.incr.aof');
+    mkdirSync(join(directory, 'appendonlydir'));
+    writeFileSync(incr, COPIED.repeat(20));
+    writeFileSync(join(directory, 'appendonlydir/appendonly.aof.manifest'), '');
+    writeFileSync(join(directory, 'snapshot'), 'REDIS');
+    symlinkSync('snapshot', join(directory, 'dump.rdb'));
+    const run = (given, ...args) => {
+      const env = { ...process.env, directory, logs, ...given };
+      return spawnSync(program, [...words, '-c', `${SERVER}\n${COPIES}`, 'sh', ...args], { env, encoding: 'utf8' })
+        .stdout;
+    };
+    const [copy] = run({}, 'keep-copy', 'copy').split('\n');
+    expect(copy).toBe(join(directory, 'copy'));
+    const blamesClients = (called, loaded = 0) => {
+      const reported = `rdb_last_load_keys_loaded:${loaded}\nrdb_last_load_keys_expired:1\nevicted_keys:0`;
+      return run({ called, reported }, 'data-source', copy).endsWith('\nremoved-by-clients\n');
+    };
+    return { incr, copy, blamesClients };
+  }
+
+  it.skipIf(isMissing)('blames clients only for deletions from an append-only file that was loaded whole', () => {
+    const { incr, blamesClients } = keep('yes');
+    appendFileSync(incr, DEL);
+    expect([blamesClients('del'), blamesClients('set')]).toEqual([true, false]);
+    writeFileSync(incr, DEL.repeat(200));
+    expect(blamesClients('del')).toBe(false);
+    rmSync(incr);
+    writeFileSync(incr, COPIED.repeat(20));
+    expect(blamesClients('del')).toBe(false);
+  });
+
+  it.skipIf(isMissing)('blames clients only if a snapshot had as many keys as the copy', () => {
+    const { copy, blamesClients } = keep('no');
+    expect(lstatSync(join(copy, 'dump.rdb')).isFile()).toBe(true);
+    expect([blamesClients('rpop', 199), blamesClients('rpop', 50), blamesClients('get', 199)]).toEqual([
+      true,
+      false,
+      false,
+    ]);
+  });
 });
