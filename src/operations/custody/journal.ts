@@ -123,6 +123,8 @@ export class Journal<State extends JournalState> {
   #heartbeat: Timer | undefined;
   /** When the last write that proved this run to be the holder was sent, on the wall clock. */
   #renewedAt = 0;
+  /** The `updatedAt` with which this run has released the journal, if it has kept it. */
+  #keptAt: number | undefined;
 
   constructor(context: Context, key: JournalKey, state: State) {
     this.state = state;
@@ -259,11 +261,20 @@ export class Journal<State extends JournalState> {
     );
   }
 
+  /** After `release`, whether `found` shows that no other run has had the journal since this one. */
+  isAsLeft(found: FoundJournal<State> | null): boolean {
+    if (this.lost.signal.aborted) return false;
+    if (found === null) return this.#keptAt === undefined;
+    return found.holder === this.#holder || (found.holder === '' && found.updatedAt === this.#keptAt);
+  }
+
   /** Releases the lock. With `keep`, the journal stays, so that a later run can resume from it without waiting. */
   async release(keep: boolean): Promise<void> {
     this.#heartbeat?.cancel();
     if (!this.#isHeld) return;
-    const ending = keep ? this.#patch([{ op: 'replace', path: '/data', value: this.#data('') }]) : this.#delete();
+    const kept = keep ? this.#data('') : undefined;
+    this.#keptAt = kept && Number(kept.updatedAt);
+    const ending = kept ? this.#patch([{ op: 'replace', path: '/data', value: kept }]) : this.#delete();
     this.#isHeld = false;
     await ending.catch(({ message }: Error) => {
       // A journal that is kept expires by itself.

@@ -165,6 +165,10 @@ export class Execution {
       );
   }
 
+  get journal(): Run['journal'] {
+    return this.#run.journal;
+  }
+
   /** The address of the safety copy: a backup of the data from before this in-place restore. */
   get safetyCopy(): string | undefined {
     const { safetyCopy, replaced } = this.#run.journal.state;

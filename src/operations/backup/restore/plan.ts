@@ -74,6 +74,8 @@ export interface Request extends FoundBackup {
   readonly test: boolean;
   readonly startedAt: string;
   readonly undoes?: Run['undoes'];
+  /** With `undoes`, the journal of the restore that has failed. */
+  readonly failed?: Run['journal'] | undefined;
   /** The end of the piece at which the replay stops. */
   readonly lastPiece?: LogPlace | undefined;
   /** True in a dry run if the real one would first ship the rest of the log. */
@@ -128,11 +130,12 @@ type Start = Pick<Plan, 'state' | 'abandoned' | 'undoSwap'> & Pick<Run, 'staging
  */
 async function startOf(
   context: Context,
-  { options, stored: { backup }, isNamed, at, undoes }: Request,
+  { options, stored: { backup }, isNamed, at, undoes, failed }: Request,
   target: Target,
   fresh: RestoreState,
 ): Promise<Start> {
   const journal = await abandonedJournal<RestoreState>(context, journalKey(target));
+  if (failed?.isAsLeft(journal) === false) throw new OperationError('another restore has taken over');
   const earlier = journal?.state;
   const isNewest = !isNamed && at === undefined;
   const isOfOther = earlier !== undefined && earlier.id !== fresh.id && hasBegunReplacing(earlier);

@@ -140,7 +140,7 @@ export async function restore(options: RestoreOptions, given: OperationContext):
  */
 async function putBack(
   context: Context,
-  { stored: { store }, options, undoes }: Request,
+  { stored: { store }, options, undoes, failed }: Request,
   safetyCopy: string,
 ): Promise<boolean> {
   const { keyFile, moverImage, pendingTimeoutMs } = options;
@@ -152,6 +152,7 @@ async function putBack(
     const request = {
       ...(await requestOf(context, { backup, inPlace: true, overwrite: true, keyFile, moverImage, pendingTimeoutMs })),
       undoes,
+      failed,
     };
     await execute(context, request, await settledPlans(context, request));
     context.warn(`the restore failed, and the workload has its previous data again, from ${safetyCopy}`);
@@ -211,7 +212,7 @@ async function execute(context: Context, request: Request, plans: readonly Plan[
         (undoes &&
           (await putBack(
             { ...uncancellable(context), accepted: ['volatile-data', 'side-effects'] },
-            { ...request, undoes },
+            { ...request, undoes, failed: each.journal },
             safetyCopy,
           )))
       )
