@@ -16,6 +16,7 @@ import {
   LOSS_ADVICE,
   merged,
   recordsLoss,
+  sharesLoss,
   withDelegated,
   withHistoryOf,
   withInherited,
@@ -86,7 +87,7 @@ export async function saveMemory(run: Run): Promise<void> {
   const { history = [] } = journal.state.memory ?? {};
   if (history.length > 0 && !options.dryRun) {
     const policy = await readPolicyOf(context.client, options.namespace, options.name).catch(unlessForbidden);
-    await store(run, history, recordsLoss(policy?.status?.history) ? withDelegated : withHistoryOf);
+    await store(run, history, sharesLoss(policy?.status?.history ?? [], history) ? withDelegated : withHistoryOf);
   }
 }
 

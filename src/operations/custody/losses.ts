@@ -73,6 +73,10 @@ export function withHistoryOf(ledger: Ledger, volumes: readonly string[], histor
   };
 }
 
+/** Whether a DataPolicy has a loss of this history's StatefulSet. It forgets that of an earlier one as soon as it looks. */
+export const sharesLoss = (ofPolicy: History, history: History): boolean =>
+  recordsLoss(ofPolicy.filter(({ setUid }) => history.some((each) => each.setUid === setUid)));
+
 /** Leaves the losses in `history` to a DataPolicy. They apply again if the StatefulSet is recreated. */
 export function withDelegated(ledger: Ledger, volumes: readonly string[], history: History): Ledger {
   const [cleared, lost] = [withHistoryOf(ledger, volumes, []), lossesIn(history)];
