@@ -285,8 +285,9 @@ export class Database {
     if (role === 'leader' && this.setup.elects && heir && wanted > 0) this.#promote(heir);
     if (role === 'leader' && this.setup.hasManager && heir && wanted > 0)
       this.#failOver(heir, this.stoppedByCommand.has(uid) && !startsEmpty && !this.isDisturbed);
-    if (role === 'leader' && this.setup.elects && (startsEmpty || !this.stoppedByCommand.has(uid)))
-      for (const each of this.servers.values()) each.orphanedAt = this.world.clock.now();
+    if (role === 'leader' && (startsEmpty || !this.stoppedByCommand.has(uid)))
+      for (const each of this.servers.values())
+        if (this.setup.elects || this.stoppedByCommand.has(each.uid)) each.orphanedAt = this.world.clock.now();
     this.sync();
     // No command can foresee that a follower loses its leader between its last check and its exit.
     const isJustOrphaned = this.world.clock.now() - server.orphanedAt < CHECK_TO_EXIT_MS;
