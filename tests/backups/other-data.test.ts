@@ -177,12 +177,12 @@ describe.skipIf(!canRun)('a Redis master', { concurrent: true }, () => {
     expect(await sh('db-0', 'ls -A /data')).not.toContain('perdure');
   });
 
-  /** Presses Ctrl-C while the master shuts down. Returns a function that runs the command again. */
+  /** Presses Ctrl-C once the master has been evicted. Returns a function that runs the command again. */
   async function interrupt({ namespace, after }) {
     const options = { namespace, name: 'db', manifest: manifestOf(after) };
     const [client, cancelled] = [await connect(cluster), new AbortController()];
     const onProgress = ({ reason = '' }) =>
-      reason.startsWith('db-0 is shutting') && cancelled.abort(new Error('interrupted'));
+      /^db-0 (is shutting|has not been recreated|is starting)/.test(reason) && cancelled.abort(new Error('interrupted'));
     await expect(recreate(options, { client, onProgress, signal: cancelled.signal })).rejects.toThrow('interrupted');
     return (more = {}) => recreate({ ...options, ...more }, { client });
   }
