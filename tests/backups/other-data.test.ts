@@ -182,7 +182,8 @@ describe.skipIf(!canRun)('a Redis master', { concurrent: true }, () => {
     const options = { namespace, name: 'db', manifest: manifestOf(after) };
     const [client, cancelled] = [await connect(cluster), new AbortController()];
     const onProgress = ({ reason = '' }) =>
-      /^db-0 (is shutting|has not been recreated|is starting)/.test(reason) && cancelled.abort(new Error('interrupted'));
+      /^db-0 (is shutting|has not been recreated|is starting)/.test(reason) &&
+      cancelled.abort(new Error('interrupted'));
     await expect(recreate(options, { client, onProgress, signal: cancelled.signal })).rejects.toThrow('interrupted');
     return (more = {}) => recreate({ ...options, ...more }, { client });
   }
