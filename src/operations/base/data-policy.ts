@@ -410,3 +410,6 @@ export const protectedLocations = (policy: DataPolicy): readonly DataLocation[] 
   policySpec(policy).allowDataLoss
     ? []
     : (policy.status?.locations ?? []).filter(({ statefulSet }) => setsOf(policy).includes(statefulSet));
+
+/** The condition that is present, and False, while a policy cannot store its locations. */
+export const LOCATED = 'Located';

@@ -27,7 +27,7 @@ import { imageOf, type ObjectSnapshot, type PolicySnapshot, reportOf, withPartne
 
 const MAX_ENTRIES = 30;
 const MAX_IMAGES = 10;
-const LAST_CONDITIONS = ['Healthy', 'Guarded'];
+const LAST_CONDITIONS = ['Healthy', 'Guarded', 'Located'];
 
 /**
  * Whether a member runs an image that `formatBarrier` considers unsafe for its data. That happens if a user overrode
@@ -131,7 +131,7 @@ export function withPhase(before: PolicyStatus, phase: Phase, why: Statement | u
   return withReadiness({ ...next, phase, conditions }, now);
 }
 
-function withCondition(
+export function withCondition(
   { conditions = [] }: PolicyStatus,
   type: string,
   holds: boolean | null,
