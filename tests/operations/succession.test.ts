@@ -6,6 +6,7 @@ import { refusalReason } from '../../src/operations/policy/refusal.ts';
 import { statefulSet } from '../sequences/chart.ts';
 import { NAMESPACE } from '../sequences/database.ts';
 import { Scene } from '../sequences/scene.ts';
+import { explainAll } from '../sequences/why.ts';
 
 const here = (resource) => ({ ...resource, namespace: NAMESPACE });
 const REFUSED = 'ReplacesDatabase';
@@ -133,7 +134,10 @@ it('tells a replacement from what belongs beside the database', () =>
       [{ name: 'db-read' }, 'admitted'],
       [{ env: { POSTGRES_MASTER_HOST: 'db.shop.svc' } }, 'admitted'],
       [{ command: ['sh', '-c', 'pg_basebackup -h db-0.db; exec postgres'] }, 'admitted'],
-      [{ env: { POSTGRES_DB: 'keycloak' } }, 'admitted'],
+      [{ env: { POSTGRES_DB: 'keycloak' } }, 'admitted', REFUSED],
+      [{ name: 'db-auth-postgresql', image: 'bitnami/postgresql:17', env: { POSTGRES_DB: 'keycloak' } }, 'admitted'],
+      [{ release: 'other', image: 'bitnami/postgresql:17', env: { POSTGRES_DB: 'keycloak' } }, 'admitted'],
+      [{ name: 'db-postgresql', image: 'bitnami/postgresql:17', env: { POSTGRES_DB: 'app' } }, REFUSED],
       [{ release: 'other' }, 'admitted'],
       [{ image: 'redis:7' }, 'admitted'],
       [tool, 'admitted'],
@@ -166,6 +170,34 @@ it('lets a release with several servers be installed again', () => {
     { neighbours },
   );
 });
+
+it('lets a second database that was added later be installed again before the first', () =>
+  withDatabase(async ({ scene, verdict, remove }) => {
+    const second = workload({ env: { POSTGRES_DB: 'keycloak' } });
+    expect(await verdict(second, false)).toBe('admitted');
+    await scene.pass(20_000);
+    for (const name of ['db', 'pg']) await remove(STATEFUL_SETS, name);
+    expect(await verdict(second)).toBe('admitted');
+  }));
+
+it('says that it guards nothing while an outdated CRD drops the location', () =>
+  withDatabase(async ({ scene, verdict, policy }) => {
+    const crds = { group: 'apiextensions.k8s.io', version: 'v1', resource: 'customresourcedefinitions' };
+    const name = 'datapolicies.perdure.dev';
+    const path = '/spec/versions/0/schema/openAPIV3Schema/properties/status/properties/locations';
+    const { spec } = await scene.world.client.get(crds, name);
+    const stateAfter = async (change) => {
+      await scene.world.client.patch(crds, name, 'json', [change]);
+      await scene.pass(120_000);
+      const { conditions } = (await policy()).status;
+      const unmet = conditions.filter(({ type, status }) => /Ready|Located/.test(type) && status !== 'True');
+      const { codes } = await explainAll(scene, ['sts/db']);
+      const isExplained = codes.includes('LocationNotStored');
+      return [await verdict(workload({})), isExplained, ...unmet.map(({ reason }) => reason)];
+    };
+    expect(await stateAfter({ op: 'remove', path })).toEqual(['admitted', true, 'LocationNotStored']);
+    expect(await stateAfter({ op: 'replace', path: '/spec', value: spec })).toEqual([REFUSED, false]);
+  }));
 
 it('uses an override for one name, remembers it, and keeps it through a dry run', () =>
   withDatabase(async ({ verdict, policy, override, remove }) => {

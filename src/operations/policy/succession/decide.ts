@@ -125,17 +125,32 @@ export function mayReplace(workload: KubeObject, location: DataLocation): boolea
   return isAlike && storesData(set, container);
 }
 
+/** The words that say only that a workload is a database, or the main one. */
+const GENERIC_WORD = /^(db|database|pg|psql|postgres(ql)?|mysql|mariadb|mongo(db)?|sql|primary|master|server)\d*$/;
+
+/**
+ * Whether a server is meant for other data. A swapped subchart may name another database too, so that alone is not enough:
+ * it must have run before, have a name that states another purpose, or join the running database with the same image.
+ */
+function isSecondDatabase(traits: Traits, { location, isPresent, findsOwnClaim }: Predecessor): boolean {
+  const { statefulSet: name, release, database, image } = traits;
+  if (database === '' || location.database === '' || database === location.database) return false;
+  const known = [location.statefulSet, release].flatMap((each) => each.split('-'));
+  const hasOwnPurpose = name.split('-').some((word) => !known.includes(word) && !GENERIC_WORD.test(word));
+  const hasSameImage = imageName(image).repository === imageName(location.image).repository;
+  return findsOwnClaim || hasOwnPurpose || (isPresent && hasSameImage);
+}
+
 /** Why clients would reach a server of another name, or a Deployment, instead of the database. */
 function whyInItsPlace(set: StatefulSet, container: Container, found: Predecessor): string | undefined {
   const { location, isPresent, takenServices, findsOwnClaim } = found;
   const traits = traitsOf(set, container);
-  const { statefulSet: name, release, database } = traits;
+  const { statefulSet: name, release } = traits;
   if (name === location.statefulSet) return 'it has the same name';
   if (mountsClaim(set, container, location.claim)) return `it runs ${location.protocol} too`;
   if (joins(location, set, traits)) return undefined;
   if (takenServices.length > 0) return `Service ${takenServices[0]} selects its pods`;
-  const hasOtherDatabase = database !== '' && location.database !== '' && database !== location.database;
-  if (hasOtherDatabase) return undefined;
+  if (isSecondDatabase(traits, found)) return undefined;
   if (release !== '' && release === location.release) return `it runs ${location.protocol} in the same release`;
   const isOfOtherRelease = release !== '' && location.release !== '';
   return isPresent || isOfOtherRelease || findsOwnClaim
