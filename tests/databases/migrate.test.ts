@@ -7,13 +7,17 @@ import { hasPostgres } from '../rig/backups/postgres.ts';
 import { startCli } from '../rig/cli.ts';
 import { type Cluster, kubectl, startCluster } from '../rig/cluster.ts';
 import { harshNamespace } from '../rig/harsh.ts';
+import { noLoopDevices } from '../rig/host/loop-devices.ts';
 import { stdoutOf } from '../rig/process.ts';
 import { retry } from '../rig/waiting.ts';
 
 /** A server with its Secret and Service. A Deployment also gets its claim. */
-function server(name: string, { kind = 'StatefulSet', user, password, port, variable, env = [], ...container }) {
+function server(
+  name: string,
+  { kind = 'StatefulSet', user, password, port, variable, env = [], storage = '512Mi', ...container },
+) {
   const labels = { app: name };
-  const claim = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '512Mi' } } };
+  const claim = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage } } };
   const isSet = kind === 'StatefulSet';
   const pod = {
     securityContext: { runAsUser: user, runAsGroup: user, fsGroup: user },
@@ -121,6 +125,9 @@ describe.skipIf(!kubectl || !hasPostgres)('migrate', { concurrent: true }, () =>
       "create unlogged table orders as select generate_series(1, 500); select pg_create_physical_replication_slot('gone', true)",
     );
     const next = postgres('new', { ...NEW, args: ['postgres', '-c', 'max_connections=33'] });
+    await expect(
+      perdure(['migrate', 'deploy/old', '-f', '-', '--dry-run'], postgres('new', { ...NEW, storage: '32Mi' })),
+    ).rejects.toThrow(/would fill more than 95%/);
     const result = await perdure(['migrate', 'deploy/old', '-f', '-', '--no-backup'], next);
     expect(result.differences).toEqual([{ setting: 'max_connections', from: '100', to: '33' }]);
     const state =
@@ -163,6 +170,17 @@ describe.skipIf(!kubectl || !hasPostgres)('migrate', { concurrent: true }, () =>
     await inTarget('create table theirs ()');
     await expect(migrate()).rejects.toThrow(/the target is not empty/);
     await inTarget('drop table theirs');
+    const planned = async () =>
+      (await perdure(['migrate', 'sts/old', '--to=svc/new', '--dry-run'])).risks.filter((each) =>
+        /of the target/.test(each),
+      );
+    const inVolume = (line: string) => kube.ok(['exec', 'new-0', '--', 'sh', '-c', line]);
+    expect(await planned()).toEqual([]);
+    if (!noLoopDevices()) {
+      await inVolume("fallocate -l $(($(df -Pk /new | awk 'END { print $4 }') - 8192))K /new/filler");
+      expect(await planned()).toEqual([expect.stringContaining('is probably too small')]);
+      await inVolume('rm /new/filler');
+    }
     // pg_dump leaves out whatever an extension owns.
     await sql(
       'sts/old',

@@ -84,6 +84,12 @@ export class MigratingContainers extends Containers {
     }
   }
 
+  answer(pod, words, input, process) {
+    return words.at(-2) === 'sizes'
+      ? `${this.database.setup.dataKib ?? 1}\n0\n`
+      : super.answer(pod, words, input, process);
+  }
+
   mover(pod, script, args, input, process) {
     const [verb, path, inner, to] = args;
     const at = (where) => this.database.locate(pod, where);

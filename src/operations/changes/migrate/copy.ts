@@ -17,8 +17,10 @@ import { nameOf } from '../../workload/objects.ts';
 import { MOVER_LABEL } from '../../workload/pods/claims.ts';
 import { whyExclusive } from '../../workload/pods/exclusive.ts';
 import { helperAt } from '../../workload/transfer/member.ts';
+import { refuse } from '../change.ts';
 import { type Copy, checkRoom, copyLive, finishCopy, isWhollyRead } from '../volumes/copy.ts';
 import { offlineRisk, whyReaderWaits } from '../volumes/mover-room.ts';
+import { whyTooFull } from '../volumes/room.ts';
 import { withStallLimit } from '../wait.ts';
 import script from './copy.sh?raw' with { type: 'text' };
 import type { MigrationRun } from './options.ts';
@@ -141,6 +143,13 @@ export async function sizesIn({
     .split('\n')
     .map(Number);
   return { all, busy };
+}
+
+/** @throws OperationError if the data exceeds the new claim's request. The copy also measures the volume itself. */
+export async function checkFits(source: Source, claim: KubeObject): Promise<void> {
+  const { all } = await sizesIn(source);
+  const why = whyTooFull(nameOf(source.claim), 1024 * all, quantityValue(claim.spec.resources.requests.storage));
+  if (why !== undefined) refuse(`${why}. Give claim ${nameOf(claim)} more storage in the new manifests`);
 }
 
 export async function planRoute(

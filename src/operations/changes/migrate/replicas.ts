@@ -8,6 +8,8 @@ import { placeOf } from '../../custody/custodian.ts';
 import { withStates } from '../../custody/decide.ts';
 import { updateLedger } from '../../custody/ledger.ts';
 import { flagFor } from '../../custody/risks.ts';
+import { isClaimOfAny } from '../../custody/swap/bindings.ts';
+import { claimsIn } from '../../custody/swap/rebind.ts';
 import { whyRestartLoses } from '../../custody/swap/replica-data.ts';
 import { type VolumeSet, volumeNames } from '../../custody/swap/volume-set.ts';
 import { whyUnique } from '../../members/health.ts';
@@ -47,20 +49,37 @@ export function follows(member: MemberFacts, data: SetDataFacts, primary: string
   return role === 'follower' && isLinked && whyOwnData(member, data, primary) === undefined;
 }
 
+/** Those of `claims` on which neither the primary runs, nor a member that is seen to follow it. */
+async function withoutFollower(run: Run, source: Source, claims: readonly string[]): Promise<readonly string[]> {
+  const others = claims.filter((name) => name !== nameOf(source.claim));
+  if (others.length === 0) return [];
+  const data = await queryAll(run, source);
+  const followers = data.members.filter((each) => follows(each, data, nameOf(source.pod))).map(({ name }) => name);
+  const covered = (await podsIn(run.context, run.options.namespace))
+    .filter((pod) => followers.includes(nameOf(pod)))
+    .flatMap(claimNames);
+  return others.filter((name) => !covered.includes(name));
+}
+
+const noFollowerOn = (claims: readonly string[]): string =>
+  `no member on ${listed(claims)} is seen to follow the primary. Its data is not migrated, so releasing the old volumes will need ${flagFor('only-copy')}`;
+
+/** What `protectOtherData` would warn of now. */
+export async function replicaRisks(run: Run, source: Source): Promise<readonly string[]> {
+  const own = (await claimsIn(run.context, run.options.namespace)).filter(
+    (each) => each.spec.volumeName && isClaimOfAny(source.parts, nameOf(each)),
+  );
+  const claims = await withoutFollower(run, source, own.map(nameOf));
+  return claims.length > 0 ? [noFollowerOn(claims)] : [];
+}
+
 /** Call it while the members still run. Keeps the other volumes of `outgoing` from being released without consent. */
 export async function protectOtherData(run: Run, source: Source, outgoing: VolumeSet): Promise<void> {
   const { context } = run;
-  const others = outgoing.bindings.filter(({ claim }) => nameOf(claim) !== nameOf(source.claim));
-  if (others.length === 0) return;
-  const data = await queryAll(run, source);
-  const followers = data.members.filter((each) => follows(each, data, nameOf(source.pod))).map(({ name }) => name);
-  const covered = (await podsIn(context, outgoing.namespace))
-    .filter((pod) => followers.includes(nameOf(pod)))
-    .flatMap(claimNames);
-  const bindings = others.filter(({ claim }) => !covered.includes(nameOf(claim)));
-  if (bindings.length === 0) return;
+  const own = outgoing.bindings.map(({ claim }) => nameOf(claim));
+  const claims = await withoutFollower(run, source, own);
+  if (claims.length === 0) return;
+  const bindings = outgoing.bindings.filter(({ claim }) => claims.includes(nameOf(claim)));
   await updateLedger(context, placeOf(outgoing), (ledger) => withStates(ledger, volumeNames({ bindings }), 'unique'));
-  context.warn(
-    `no member on ${listed(bindings.map(({ claim }) => nameOf(claim)))} is seen to follow the primary, so releasing the old volumes will need ${flagFor('only-copy')}`,
-  );
+  context.warn(noFollowerOn(claims));
 }

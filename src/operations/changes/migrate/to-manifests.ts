@@ -30,7 +30,7 @@ import { moveFiles } from './by-files.ts';
 import { checkSource } from './check-source.ts';
 import { checkReachable, planServices } from './clients.ts';
 import { ask, checkEqual, checkNeeds, expectedSettings } from './compare.ts';
-import { planRoute, sizesIn } from './copy.ts';
+import { checkFits, planRoute, sizesIn } from './copy.ts';
 import { type Destination, planDestination, primaryOf } from './destination.ts';
 import type { Method, MigrationRun } from './options.ts';
 import { anyLogin, type Source } from './source.ts';
@@ -147,6 +147,7 @@ export async function toManifests(run: MigrationRun, source: Source, parts: read
   const { risks: ofServices, waitsForProbes } = await planServices(run, source, destination);
   const ofNetwork = await checkReachable(run, source, pod, destination.objects);
   await checkAdmitted(run, source, destination);
+  await checkFits(source, destination.claim);
   const { route, risks: ofRoute } = await planRoute(run, source, destination.claim);
   const policy = isDeployment(set)
     ? await readPolicyOf(run.context.client, namespace, nameOf(source.set)).catch(unlessForbidden)

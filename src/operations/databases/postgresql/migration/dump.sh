@@ -44,6 +44,7 @@ inspect_source() {
   ask "select 'objection', 'a dump has no prepared transactions. Commit or roll back ' || gid from pg_prepared_xacts
     union all select 'progress', 'replication slot ' || slot_name from pg_replication_slots where slot_type = 'logical' and not temporary
     union all select 'progress', 'subscription ' || subname from pg_subscription"
+  ask "select 'size', sum(pg_database_size(oid)) from pg_database where $ordinary"
 }
 
 inspect_target() {
@@ -53,6 +54,7 @@ inspect_target() {
     found=$(count_in "$oid" pg_class)
     [ "$found" = 0 ] || row objection "the target is not empty: its database $(quoted_name "$oid") has tables or other data"
   done
+  df -Pk "$(ask 'show data_directory')" | { read -r _ && read -r _ _ _ free _ && row free "$((1024 * free))"; } || :
 }
 
 dump() {

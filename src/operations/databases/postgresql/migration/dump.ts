@@ -12,6 +12,16 @@ export const CONTENTS_SQL: string = SCHEMAS_SQL + contentsSql;
 const command = (...args: readonly string[]): readonly string[] =>
   shell(['set -e', ROWS, ...LOGIN, assignAll({ CONTENTS_SQL }), script], ...args);
 
+/** Only a note, because a load leaves out the dead space in tables and indexes. Both sizes are in bytes. */
+export function roomNotes(size: number, free: number): readonly string[] {
+  if (Number.isNaN(size + free)) return ['it is not known whether the data fits on the volume of the target'];
+  if (2 * size <= free) return [];
+  const [data, room] = [size, free].map((bytes) => Math.round(bytes / 2 ** 20));
+  return [
+    `the volume of the target ${size > free ? 'is probably' : 'may be'} too small: it has ${room} MiB free for ${data} MiB of databases, their dump and the WAL of the load`,
+  ];
+}
+
 const inspect: DumpDriver['inspect'] = async (from, to) => {
   const printed =
     (await from.member.text(command('inspect_source'))) + (await to.member.text(command('inspect_target')));
@@ -34,7 +44,11 @@ const inspect: DumpDriver['inspect'] = async (from, to) => {
       ...all('objection').map((why) => ({ why })),
       ...(all('progress').length > 0 ? [lost] : []),
     ],
-    notes: [...all('note'), 'a load refreshes materialized views, and leaves out invalid indexes'],
+    notes: [
+      ...roomNotes(Number(all('size')[0]), Number(all('free')[0])),
+      ...all('note'),
+      'a load refreshes materialized views, and leaves out invalid indexes',
+    ],
   };
 };
 
