@@ -28,8 +28,6 @@ class Migration extends Sequence {
   #plan({ command, pick, isRerun }) {
     const { scene, database } = this;
     const { home, kept, setup } = scene;
-    // Once the last volumes of a database that went to an external server are released, nothing records where it went.
-    if (command !== 'migrate' && home === EXTERNAL && !kept.some(({ migration }) => migration?.external)) return [];
     if (command === 'restore') return ['restore', restoring(scene, 'db', { safetyCopy: pick % 2 === 0 })];
     if (command === 'migrate') {
       if (!isRerun && scene.lock === undefined && home && scene.after(home))

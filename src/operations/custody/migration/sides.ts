@@ -1,8 +1,10 @@
 // Tells the two sides of a migration apart. Their workloads may have the same name.
 
 import { deepEqual } from '../../../base/json.ts';
+import { SERVICES } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, OperationError } from '../../base/context.ts';
+import { nullIfMissing, unlessForbidden } from '../../base/reads.ts';
 import { configuredIn } from '../../databases/directories.ts';
 import { imageName } from '../../databases/image-name.ts';
 import { containerFor } from '../../members/select.ts';
@@ -67,7 +69,10 @@ export function checkNotMigrated(sets: readonly VolumeSet[], workload: KubeObjec
     );
 }
 
-/** Lists the workloads that a claim's data has been migrated from. It outlasts their kept volumes. */
+/**
+ * Lists the workloads that a database has been migrated from, and outlasts their kept volumes. It is on the database's
+ * claim, or on the Service of an external server.
+ */
 const ORIGINS_ANNOTATION = 'perdure.dev/migrated-from';
 
 const originsOf = ({ metadata }: KubeObject): readonly string[] =>
@@ -80,31 +85,70 @@ export function withOrigin({ claim, volume }: Binding, workload: KubeObject, for
   return { claim: { ...claim, metadata: { ...claim.metadata, annotations } }, volume };
 }
 
-/** @throws OperationError if this workload's database now runs under another name, or on another claim */
+/** The workloads whose database has passed through these volumes. */
+const originsIn = ({ workload, bindings }: VolumeSet): readonly string[] => [
+  ...bindings.flatMap(({ claim }) => originsOf(claim)),
+  referenceTo(typed(workload)),
+];
+
+/** Changes the origins of an external server, unless its Service is gone. */
+export async function updateOrigins(
+  { client }: Context,
+  namespace: string,
+  service: string,
+  change: (origins: readonly string[]) => readonly string[],
+): Promise<void> {
+  const services = { ...SERVICES, namespace };
+  const live = await client.get<KubeObject>(services, service).catch(nullIfMissing);
+  if (live === null) return;
+  const origins = [...new Set(change(originsOf(live)))].join();
+  if (origins !== originsOf(live).join())
+    await client.patch(services, service, 'merge', {
+      metadata: { annotations: { [ORIGINS_ANNOTATION]: origins || null } },
+    });
+}
+
+/** The Service of the external server that has this workload's database. */
+async function externalHeirOf(context: Context, namespace: string, reference: string): Promise<string | undefined> {
+  const kept = (await setsIn(context, namespace).catch(unlessForbidden))?.find(
+    (each) => each.migration?.external && each.migration.own.length > 0 && originsIn(each).includes(reference),
+  );
+  if (kept !== undefined) return kept.migration!.external!.service;
+  const services = await context.client.list<KubeObject>({ ...SERVICES, namespace }).catch(unlessForbidden);
+  return services?.items.find((each) => originsOf(each).includes(reference))?.metadata.name;
+}
+
+/** @throws OperationError if this workload's database now runs under another name, on another claim or in an external server */
 export async function checkNoSuccessor(context: Context, namespace: string, workload: KubeObject): Promise<void> {
   const set = typed(workload);
-  const heirs = (await claimsIn(context, namespace)).filter((each) => originsOf(each).includes(referenceTo(set)));
-  if (heirs.length === 0) return;
-  // The last claim of a database that went on to an external server is among the kept volumes.
-  const last = (await setsIn(context, namespace)).flatMap(({ id, migration }) => (migration?.external ? id : []));
-  const claim = heirs.find(({ metadata }) => [undefined, ...last].includes(metadata.labels?.[VOLUME_SET_LABEL]));
-  if (claim === undefined) return;
-  const hasClaim = volumesOf(set, firstMember(set)).some(
-    (each) => each.persistentVolumeClaim?.claimName === nameOf(claim),
+  const reference = referenceTo(set);
+  const claim = (await claimsIn(context, namespace)).find(
+    (each) => each.metadata.labels?.[VOLUME_SET_LABEL] === undefined && originsOf(each).includes(reference),
   );
+  const service = claim ? undefined : await externalHeirOf(context, namespace, reference);
+  if (claim === undefined && service === undefined) return;
+  const hasClaim =
+    claim !== undefined &&
+    volumesOf(set, firstMember(set)).some((each) => each.persistentVolumeClaim?.claimName === nameOf(claim));
   const live = await liveVersionOf(context, namespace, workload);
   const isInService = live !== null && hasSameLayout(live, workload);
   const isUnused = hasClaim && holdersOf([nameOf(claim)], await podsIn(context, namespace)).length === 0;
   if (!isInService && !isUnused)
     throw new OperationError(
-      `nothing was changed: this data is from before ${referenceTo(set)} was migrated to claim ${nameOf(claim)}, and would start a second database. To read it, restore a backup into another namespace`,
+      `nothing was changed: this data is from before ${reference} was migrated to ${claim ? `claim ${nameOf(claim)}` : `svc/${service}`}, and would start a second database. To read it, restore a backup into another namespace`,
     );
 }
 
-/** Before a set is released, the older sets that would replace its workloads get its successor to replace instead. */
+/**
+ * Before a set is released, the older sets that would replace its workloads get its successor to replace instead. An
+ * external server takes over the record of where its data came from.
+ */
 export async function passOnSuccessor(context: Context, released: VolumeSet): Promise<void> {
+  const { namespace } = released;
   const { replaces, external } = released.migration!;
-  for (const set of await setsIn(context, released.namespace)) {
+  if (external !== undefined)
+    await updateOrigins(context, namespace, external.service, (origins) => [...origins, ...originsIn(released)]);
+  for (const set of await setsIn(context, namespace)) {
     const { migration, createdAt } = set;
     if (migration?.replaces[0] && createdAt < released.createdAt && hasSameLayout(replacedIn(set), released.workload))
       await updateSet(context, set, { migration: { ...migration, replaces, external } });

@@ -29,7 +29,7 @@ import { aliasSpec, redirectServices } from './aliases.ts';
 import { firstLabels, keyOfObject, liveBelongings, withoutAddress } from './belongings.ts';
 import { externalServer } from './external.ts';
 import { moveProtection } from './protection.ts';
-import { hasSameLayout, latestMigration, successorText } from './sides.ts';
+import { hasSameLayout, latestMigration, successorText, updateOrigins } from './sides.ts';
 
 /** The fields that the record of the volumes in service needs, before `incoming` replaces them. */
 export async function departureFor(
@@ -118,6 +118,7 @@ export async function closeExternal(context: Context, { namespace, migration, is
         context.warn(`${server} could not be closed (${message}). Keep clients from writing to it`);
       },
     );
+  await updateOrigins(context, namespace, external.service, () => []);
 }
 
 /** Takes a workload past a DataPolicy, which may have recorded a database that started empty on its claim meanwhile. */
