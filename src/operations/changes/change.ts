@@ -128,8 +128,6 @@ export interface ChangeState extends OperationRecord {
   readonly managedFields?: KubeObject['metadata']['managedFields'] | undefined;
   /** The address of the backup from before an upgrade. */
   readonly backup?: string | undefined;
-  /** The fingerprint of a migrated database, which its final check expects. */
-  readonly arrived?: string | undefined;
   /** Present while all members are switching to new volumes. */
   readonly cutOver?: CutOverState | undefined;
 }

@@ -35,6 +35,7 @@ import { newParts } from './migrate/destination.ts';
 import { newRun, whileLocked } from './migrate/lock.ts';
 import type { Method, MigrateOptions, MigrateResult, MigrationRun } from './migrate/options.ts';
 import { type Rehearsal, rehearse } from './migrate/rehearse.ts';
+import { replicaRisks } from './migrate/replicas.ts';
 import { readSource, type Source } from './migrate/source.ts';
 import { toManifests } from './migrate/to-manifests.ts';
 import { toServer } from './migrate/to-server.ts';
@@ -99,10 +100,20 @@ const withWayBack = <T>(run: MigrationRun, work: () => Promise<T>, abandoned?: F
     const [kept] = run.journal.state.keptVolumes ?? [];
     if (kept !== undefined)
       run.context.warn(
-        `the new server stays in service, since clients may have written to it. To go back without those writes: ${volumesCommand('use', kept, run.options.namespace)}`,
+        `the new server stays in service, since clients may have written to it. Run this command again to finish its check. To go back without those writes: ${volumesCommand('use', kept, run.options.namespace)}`,
       );
     throw error;
   });
+
+/** Checks an earlier run's migration. If that run failed in its own check, this one records the outcome, under the lock. */
+const checkAgain = (run: MigrationRun, kept: VolumeSet): Promise<MigrateResult> =>
+  kept.migration?.compared === undefined || run.options.dryRun
+    ? conclude(run, kept)
+    : whileLocked(run, async () => {
+        const latest = await keptBy(run);
+        if (latest?.id !== kept.id) refuse(`another command has used or released ${setName(kept)}. Run this one again`);
+        return conclude(run, latest);
+      });
 
 /** Finishes or undoes an interrupted migration. Returns undefined if the source serves again. */
 async function resume(
@@ -195,7 +206,7 @@ async function carryOut(run: MigrationRun, source: Source, method: Method): Prom
         : [
             `there is no ${save ? 'rehearsal' : 'backup and no rehearsal'}, so the pause and the changes of settings are not known`,
           ]),
-      ...[...source.description.note, ...method.risks, ...RISKS],
+      ...[...source.description.note, ...(await replicaRisks(run, source)), ...method.risks, ...RISKS],
       ...suggestJob(context, requestedBytes([source.claim])),
     ],
   };
@@ -253,7 +264,7 @@ export async function migrate(options: MigrateOptions, given: OperationContext):
     commandLine(`${OPERATION} ${subjectOf(options)}${manifests ? ' -f FILE' : ''}`, options, { to }),
   );
   const [set, kept] = [await liveSource(run), await keptBy(run)];
-  if (set === null) return kept ? conclude(run, kept) : refuse(`namespace ${namespace} has no ${subjectOf(options)}`);
+  if (set === null) return kept ? checkAgain(run, kept) : refuse(`namespace ${namespace} has no ${subjectOf(options)}`);
   checkNotMigrated(await setsIn(context, namespace), set);
   await checkPermissions(run, rehearses(options));
   const source = await readSource(run, set);
@@ -264,7 +275,7 @@ export async function migrate(options: MigrateOptions, given: OperationContext):
     deepEqual(set.spec.selector, parts[0].workload.spec.selector)
   )
     return kept
-      ? conclude(run, kept)
+      ? checkAgain(run, kept)
       : refuse(
           `the new ${subjectOf(options)} keeps its data where it is, so it needs no migration. For another version, see perdure upgrade`,
         );

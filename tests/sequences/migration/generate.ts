@@ -87,8 +87,8 @@ export function generateMigration(seed) {
 
 /** Each has its set-up, and a little more than the number of writes of the migration and of its way back. */
 const ROUTES = {
-  'to another name': [{ renames: true, renamesService: true, renamesSecret: true, changesImage: true }, 68, 36],
-  'under the same name': [{}, 64, 34],
+  'to another name': [{ renames: true, renamesService: true, renamesSecret: true, changesImage: true }, 70, 36],
+  'under the same name': [{}, 66, 34],
   'to an external server': [{ leavesFrom: 'first' }, 30, 28],
 };
 const JOB_STRIDE = 7;

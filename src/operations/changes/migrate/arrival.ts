@@ -8,7 +8,7 @@ import { resumeBackups } from '../../backup/restore/schedules.ts';
 import { OperationError } from '../../base/context.ts';
 import { isReady } from '../../base/facts/pod-facts.ts';
 import { selects } from '../../base/facts/selects.ts';
-import { placeOf, record } from '../../custody/custodian.ts';
+import { placeOf, record, volumesInService } from '../../custody/custodian.ts';
 import { afterMigration } from '../../custody/decide.ts';
 import { readLedger } from '../../custody/ledger.ts';
 import { aliasSpec, type Backend } from '../../custody/migration/aliases.ts';
@@ -18,7 +18,7 @@ import { hasSameLayout, successorText } from '../../custody/migration/sides.ts';
 import { checkSideServes } from '../../custody/migration/switch.ts';
 import { flagFor } from '../../custody/risks.ts';
 import { confirmServing } from '../../custody/swap/confirm.ts';
-import { replacedIn, setName, type VolumeSet, volumeNames } from '../../custody/swap/volume-set.ts';
+import { replacedIn, setName, updateSet, type VolumeSet, volumeNames } from '../../custody/swap/volume-set.ts';
 import { migrationOf } from '../../databases/day-two.ts';
 import { PENDING_MS } from '../../movers/mover.ts';
 import { workloadOf } from '../../workload/database.ts';
@@ -92,7 +92,7 @@ async function checkServices({ context }: Run, kept: VolumeSet, pod: Pod, extern
  * superseded.
  */
 export async function confirmArrival(run: MigrationRun, kept: VolumeSet): Promise<void> {
-  const { context, journal } = run;
+  const { context } = run;
   const { namespace, migration } = kept;
   if (migration?.external !== undefined) {
     const { pod, backend } = await externalServer(context, namespace, migration.external);
@@ -111,16 +111,20 @@ export async function confirmArrival(run: MigrationRun, kept: VolumeSet): Promis
   const { pod } = await findLeader(context, set, profile, 3);
   await checkServices(run, kept, pod);
   await checkSideServes(context, namespace, workload);
-  const { arrived } = journal.state;
-  if (arrived === undefined) return;
-  if (matches(arrived, await ask(memberOf(context, set, profile, nameOf(pod)), migrationOf(profile.name)!.describe))) {
+  if (migration?.compared === undefined) return;
+  const { volume, fingerprint } = migration.compared;
+  const isOnCopy = Object.values(await volumesInService(context, { namespace, workload: set })).includes(volume);
+  const found = await ask(memberOf(context, set, profile, nameOf(pod)), migrationOf(profile.name)!.describe);
+  if (isOnCopy && matches(fingerprint, found)) {
     const former = await readLedger(context, placeOf(kept));
     await record(context, { namespace, workload }, (ledger, now) =>
       afterMigration(ledger, now, former, volumeNames(kept)),
     );
   } else
     context.warn(
-      `the databases, accounts or number of keys of ${referenceTo(set)} have changed since it was compared. Check that your clients did that. Releasing ${setName(kept)} will need ${flagFor('only-copy')}`,
+      `the volume, databases, accounts or number of keys of ${referenceTo(set)} have changed since it was compared. Check that you or your clients did that. Releasing ${setName(kept)} will need ${flagFor('only-copy')}`,
     );
   await resumeBackups(context, [{ namespace, set }], { wereLost: false });
+  // A later run must not renew a proof that has been withdrawn since.
+  await updateSet(context, kept, { migration: { ...migration, compared: undefined } });
 }

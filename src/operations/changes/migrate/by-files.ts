@@ -20,7 +20,7 @@ import { keyOfObject } from '../../custody/migration/belongings.ts';
 import { bindingOf, parkedClaim } from '../../custody/swap/bindings.ts';
 import { volumeOf } from '../../custody/swap/rebind.ts';
 import { newSetId, swapVolumes } from '../../custody/swap/swap.ts';
-import { parkedName } from '../../custody/swap/volume-set.ts';
+import { parkedName, updateSet } from '../../custody/swap/volume-set.ts';
 import type { DescribedServer, Description, Facts } from '../../databases/migration-driver.ts';
 import { containerFor } from '../../members/select.ts';
 import { PENDING_MS } from '../../movers/mover.ts';
@@ -239,15 +239,18 @@ export async function moveFiles(
     },
   );
   const holds = new Map([...last.holds, ...(await adopt(run, source, staged))]);
-  const identity = fingerprintOf(await compare(run, source, staged, { ...last, holds }));
+  const fingerprint = fingerprintOf(await compare(run, source, staged, { ...last, holds }));
   await stopped.check();
   const { checksums, moverImage } = options;
   const copied = { digests: { [nameOf(source.claim)]: digest }, directory: source.path, checksums, moverImage };
+  const { outgoing } = stopped.swap;
+  const compared = { volume: nameOf(volume), fingerprint };
+  await updateSet(context, outgoing, { migration: { ...outgoing.migration!, compared } });
   if (!isWhole)
-    await updateLedger(context, placeOf(stopped.swap.outgoing), (ledger) =>
+    await updateLedger(context, placeOf(outgoing), (ledger) =>
       withStates(ledger, [source.claim.spec.volumeName], 'unique'),
     );
-  await journal.save({ phase: 'prepared', cutOver: { id, copied }, arrived: identity });
+  await journal.save({ phase: 'prepared', cutOver: { id, copied } });
   context.report({ kind: 'waiting', reason: 'swapping the volumes' });
   await swapVolumes(context, stopped.swap);
   if (!(await settleCutOver(run))) throw startedAgain(run);

@@ -38,6 +38,8 @@ export interface Migration {
   readonly external?: { readonly service: string; readonly profile: string } | undefined;
   /** The DataPolicy's `connection` for this set's workloads. */
   readonly connection?: Connection | undefined;
+  /** The copy of this set's data, as it was compared before its start. Present until a final check has judged it. */
+  readonly compared?: { readonly volume: string; readonly fingerprint: string } | undefined;
 }
 
 /**
