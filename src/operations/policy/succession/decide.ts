@@ -125,8 +125,9 @@ export function mayReplace(workload: KubeObject, location: DataLocation): boolea
   return isAlike && storesData(set, container);
 }
 
-/** The words that say only that a workload is a database, or the main one. */
-const GENERIC_WORD = /^(db|database|pg|psql|postgres(ql)?|mysql|mariadb|mongo(db)?|sql|primary|master|server)\d*$/;
+/** Whether a word in a workload's name says only that it is a database, or the main one. */
+const isGeneric = (word: string): boolean =>
+  /^(db|database|pg|sql|primary|master|server)\d*$/.test(word) || DATABASES.some(({ images }) => images.test(word));
 
 /**
  * Whether a server is meant for other data. A swapped subchart may name another database too, so that alone is not enough:
@@ -136,7 +137,7 @@ function isSecondDatabase(traits: Traits, { location, isPresent, findsOwnClaim }
   const { statefulSet: name, release, database, image } = traits;
   if (database === '' || location.database === '' || database === location.database) return false;
   const known = [location.statefulSet, release].flatMap((each) => each.split('-'));
-  const hasOwnPurpose = name.split('-').some((word) => !known.includes(word) && !GENERIC_WORD.test(word));
+  const hasOwnPurpose = name.split('-').some((word) => !known.includes(word) && !isGeneric(word));
   const hasSameImage = imageName(image).repository === imageName(location.image).repository;
   return findsOwnClaim || hasOwnPurpose || (isPresent && hasSameImage);
 }

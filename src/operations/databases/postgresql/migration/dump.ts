@@ -13,7 +13,7 @@ const command = (...args: readonly string[]): readonly string[] =>
   shell(['set -e', ROWS, ...LOGIN, assignAll({ CONTENTS_SQL }), script], ...args);
 
 /** Only a note, because a load leaves out the dead space in tables and indexes. Both sizes are in bytes. */
-export function roomNotes(size: number, free: number): readonly string[] {
+function roomNotes(size: number, free: number): readonly string[] {
   if (Number.isNaN(size + free)) return ['it is not known whether the data fits on the volume of the target'];
   if (2 * size <= free) return [];
   const [data, room] = [size, free].map((bytes) => Math.round(bytes / 2 ** 20));
