@@ -206,10 +206,7 @@ async function compare(
 /** Clients may delete this many keys between the last look at the source and its stop. */
 const FEW_ITEMS = 10;
 
-export async function moveFiles(
-  run: MigrationRun,
-  move: FileMove,
-): Promise<Arrival & Pick<DirectoryCopy, 'liveSeconds'>> {
+export async function moveFiles(run: MigrationRun, move: FileMove): Promise<Arrival & Pick<DirectoryCopy, 'passes'>> {
   const { context, options, journal } = run;
   const { source, destination, route } = move;
   const staged = await stage(run, move);
@@ -220,7 +217,7 @@ export async function moveFiles(
   if (volume === null) throw new OperationError(`claim ${nameOf(staged.claim)} has lost its volume`);
   const bindings = [bindingOf(destination.claim, volume, staged.claim)];
   const migration = { own, connection: profile.connection?.secret && profile.connection };
-  const { stopped, last, liveSeconds, digest, isWhole } = await withDirectoryCopy(
+  const { stopped, last, passes, digest, isWhole } = await withDirectoryCopy(
     run,
     { ...staged, source, route },
     async (copy) => {
@@ -235,7 +232,7 @@ export async function moveFiles(
         { id, workload, bindings, objects, migration },
         referenceTo(workload),
       );
-      return { stopped, last, liveSeconds: copy.liveSeconds, ...(await copy.finish()) };
+      return { stopped, last, passes: copy.passes, ...(await copy.finish()) };
     },
   );
   const holds = new Map([...last.holds, ...(await adopt(run, source, staged))]);
@@ -259,7 +256,7 @@ export async function moveFiles(
   await checkLogins(context, server, source.working);
   return {
     pauseSeconds,
-    liveSeconds,
+    passes,
     notes: staged.notes,
     description: await ask(server.member, source.driver.describe),
   };

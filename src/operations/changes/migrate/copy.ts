@@ -18,7 +18,7 @@ import { MOVER_LABEL } from '../../workload/pods/claims.ts';
 import { whyExclusive } from '../../workload/pods/exclusive.ts';
 import { helperAt } from '../../workload/transfer/member.ts';
 import { refuse } from '../change.ts';
-import { type Copy, checkRoom, copyLive, finishCopy, isWhollyRead } from '../volumes/copy.ts';
+import { type Copy, checkRoom, copyLive, finishCopy, isWhollyRead, type Pass, SMALL_BYTES } from '../volumes/copy.ts';
 import { offlineRisk, whyReaderWaits } from '../volumes/mover-room.ts';
 import { whyTooFull } from '../volumes/room.ts';
 import { withStallLimit } from '../wait.ts';
@@ -51,8 +51,8 @@ interface Ends {
 }
 
 export interface DirectoryCopy {
-  /** How long the copy took while the source served. */
-  readonly liveSeconds: number;
+  /** The passes while the source served. */
+  readonly passes: readonly Pass[];
   /** Copies the rest once the source has stopped, and stops the movers. `isWhole` is false if other files stay behind. */
   finish(): Promise<{ readonly digest: string; readonly isWhole: boolean }>;
 }
@@ -108,10 +108,8 @@ export async function withDirectoryCopy<T>(
       return copy;
     };
     const early = isOffline ? undefined : await connect();
-    const began = context.clock.monotonic();
-    if (early !== undefined) await copyLive(context, early);
     return await use({
-      liveSeconds: (context.clock.monotonic() - began) / 1000,
+      passes: early === undefined ? [] : await copyLive(context, early),
       async finish() {
         const copy = early ?? (await connect());
         const digest = await finishCopy(context, copy, options.checksums === true);
@@ -143,6 +141,15 @@ export async function sizesIn({
     .split('\n')
     .map(Number);
   return { all, busy };
+}
+
+/**
+ * How much longer a pass takes if it has `bytes` to copy, judging by the passes of a copy without clients. Its later
+ * pass shows the fixed cost. A copy too small to have one is nearly all fixed cost, so its time is not scaled up.
+ */
+export function secondsToCopy(bytes: number, [first, idle]: readonly Pass[]): number {
+  if (first === undefined) return 0;
+  return (Math.max(0, first.seconds - (idle?.seconds ?? 0)) * bytes) / Math.max(first.bytes, SMALL_BYTES);
 }
 
 /** @throws OperationError if the data exceeds the new claim's request. The copy also measures the volume itself. */

@@ -3,6 +3,7 @@ import { aliasSpec } from '../../custody/migration/aliases.ts';
 import { belongingsAmong, keyOfObject } from '../../custody/migration/belongings.ts';
 import { PROFILES } from '../../databases/index.ts';
 import { descriptionIn, differencesOf, expectedSettings, fingerprintOf, matches, whyUnequal } from './compare.ts';
+import { secondsToCopy } from './copy.ts';
 import { withPasswords } from './logins.ts';
 import { normalized, pairedParts } from './pair.ts';
 import { follows } from './replicas.ts';
@@ -157,4 +158,16 @@ describe("a replica's volume is superseded", () => {
     ['has its own writes', { soleCopies: { known: true, value: { count: 1, examples: [] } } }],
     ['may have its own writes', { soleCopies: { known: false } }],
   ])('unless it %s', (_, more) => expect(isSuperseded(more)).toBe(false));
+});
+
+describe('the time that the last pass adds to the rehearsal', () => {
+  const [KIB, GIB] = [2 ** 10, 2 ** 30];
+  const pass = (bytes, seconds) => ({ bytes, seconds });
+
+  it.each([
+    ['scales with the bytes, without the fixed cost', GIB, [pass(2 * GIB, 24), pass(0, 4)], 10],
+    ['is not the fixed cost of a tiny copy, multiplied', 96 * KIB, [pass(24 * KIB, 5)], 0],
+    ['is not negative', GIB, [pass(GIB, 3), pass(0, 4)], 0],
+    ['is nothing if all was copied during the pause', GIB, [], 0],
+  ])('%s', (_, bytes, passes, seconds) => expect(secondsToCopy(bytes, passes)).toBeCloseTo(seconds, 1));
 });

@@ -30,7 +30,7 @@ import { moveFiles } from './by-files.ts';
 import { checkSource } from './check-source.ts';
 import { checkReachable, planServices } from './clients.ts';
 import { ask, checkEqual, checkNeeds, expectedSettings } from './compare.ts';
-import { checkFits, planRoute, sizesIn } from './copy.ts';
+import { checkFits, planRoute, secondsToCopy, sizesIn } from './copy.ts';
 import { type Destination, planDestination, primaryOf } from './destination.ts';
 import type { Method, MigrationRun } from './options.ts';
 import { anyLogin, type Source } from './source.ts';
@@ -169,7 +169,6 @@ export async function toManifests(run: MigrationRun, source: Source, parts: read
     async rehearse(within, copy) {
       const ofCopy = destinationOfCopy(destination, source, copy);
       const { holds } = await ask(copy.member, copy.driver.contents);
-      const { all } = await sizesIn(copy);
       const notes: string[] = [];
       let empty: Facts = new Map();
       const arrival = await moveFiles(within, {
@@ -194,7 +193,7 @@ export async function toManifests(run: MigrationRun, source: Source, parts: read
         empty,
       });
       // The copy has no clients, so its last pass had nothing to do.
-      const lastPass = all > 0 ? (arrival.liveSeconds * (await sizesIn(source)).busy) / all : 0;
+      const lastPass = secondsToCopy(1024 * (await sizesIn(source)).busy, arrival.passes);
       return {
         pauseSeconds: Math.round(arrival.pauseSeconds + lastPass),
         description: { ...arrival.description, setting },

@@ -19,7 +19,7 @@ import { whyTooFull } from './room.ts';
 
 const MAX_LIVE_PASSES = 4;
 /** Live copying ends once a pass is this small, because little remains to copy during the downtime. */
-const SMALL_BYTES = 32 * 1024 * 1024;
+export const SMALL_BYTES = 32 * 1024 * 1024;
 const BUFFER_BYTES = 4 * 1024 * 1024;
 
 /**
@@ -123,13 +123,22 @@ export async function checkRoom({ claim, from, to }: Copy, capacity: number): Pr
   if (why !== undefined) throw new OperationError(why);
 }
 
+export interface Pass {
+  readonly bytes: number;
+  readonly seconds: number;
+}
+
 /** Copies while the member is still running. Repeats the copy as long as each pass halves the amount left to copy. */
-export async function copyLive(context: Context, copy: Copy): Promise<void> {
-  for (let passes = 0, before = Number.POSITIVE_INFINITY; passes < MAX_LIVE_PASSES; passes++) {
+export async function copyLive(context: Context, copy: Copy): Promise<readonly Pass[]> {
+  const passes: Pass[] = [];
+  for (let before = Number.POSITIVE_INFINITY; passes.length < MAX_LIVE_PASSES; ) {
+    const began = context.clock.monotonic();
     const bytes = await pass(context, copy, 'live');
-    if (bytes < SMALL_BYTES || bytes > before / 2) return;
+    passes.push({ bytes, seconds: (context.clock.monotonic() - began) / 1000 });
+    if (bytes < SMALL_BYTES || bytes > before / 2) break;
     before = bytes;
   }
+  return passes;
 }
 
 /** Whether a mover can read all of a claim's files. Otherwise its copy does not supersede it, and this warns. */
