@@ -54,6 +54,10 @@ inspect_target() {
     found=$(count_in "$oid" pg_class)
     [ "$found" = 0 ] || row objection "the target is not empty: its database $(quoted_name "$oid") has tables or other data"
   done
+}
+
+plan_target() {
+  inspect_target
   df -Pk "$(ask 'show data_directory')" | { read -r _ && read -r _ _ _ free _ && row free "$((1024 * free))"; } || :
 }
 

@@ -23,8 +23,7 @@ function roomNotes(size: number, free: number): readonly string[] {
 }
 
 const inspect: DumpDriver['inspect'] = async (from, to) => {
-  const printed =
-    (await from.member.text(command('inspect_source'))) + (await to.member.text(command('inspect_target')));
+  const printed = (await from.member.text(command('inspect_source'))) + (await to.member.text(command('plan_target')));
   const all = (kind: string): readonly string[] =>
     printed.split('\n').flatMap((line) => (line.startsWith(`${kind}\t`) ? line.slice(kind.length + 1) : []));
   const lost: Objection = {
