@@ -56,7 +56,7 @@ export const heldByPolicy = cause({
     const { phase, subject } = status;
     const override = overrideOf(status);
     if (phase === undefined || phase === 'Settled')
-      return policy === undefined ? null : [unusedOverride(policy), unlocated(policy)].flatMap((each) => each ?? []);
+      return policy === undefined ? null : (unusedOverride(policy) ?? unlocated(policy));
     // If the operator has stopped, the policy's status is stale. Leave the report to the `no-operator` cause.
     if (phase !== 'Paused' && stoppedOperator(world) !== undefined) return null;
     const text = withoutOverrideHint(status);
