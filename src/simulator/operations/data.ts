@@ -103,9 +103,10 @@ const updateDatabase: OperationDefinition = {
 };
 
 async function update(world: World, version: number): Promise<void> {
-  const image = `${world.database?.dialect.image}:${version}`;
+  const { image, admits } = world.database?.dialect ?? {};
+  const container = { name: 'main', image: `${image}:${version}`, ...(admits && JOINABLE) };
   await patchSpec(world, DATABASE, {
-    template: { metadata: { annotations: CLEAR_FAILURES }, spec: { containers: [{ name: 'main', image }] } },
+    template: { metadata: { annotations: CLEAR_FAILURES }, spec: { containers: [container] } },
   });
 }
 

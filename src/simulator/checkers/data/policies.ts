@@ -67,10 +67,11 @@ export const D8: CheckerDefinition = {
     return {
       on(entry) {
         if (entry.kind !== 'write' || entry.event.key !== POLICY_KEY || entry.event.type === 'delete') return;
-        const { phase, message = '', reason, subject, override = '' } = entry.event.entry.value.status ?? {};
+        const { phase, message = '', reason, subject, override = '', scaleUp } = entry.event.entry.value.status ?? {};
         if (phase !== 'Held') return;
         evaluated();
-        const overrides = /^kubectl .*annotate /.test(override) && override.endsWith(` perdure.dev/let-go=${subject}`);
+        const [, target = ''] = /^kubectl .*annotate .* perdure\.dev\/let-go=(\S+)$/.exec(override) ?? [];
+        const overrides = [subject, scaleUp && (scaleUp.action?.name ?? 'setAside')].includes(target);
         if (reason === undefined || !overrides) violated(`held without a reason or an override: ${message}`);
       },
     };
