@@ -50,6 +50,10 @@ export const D2: CheckerDefinition = {
     /** The members that were stopped and have not returned yet, each with the time of its stop. */
     const away = new Map<string, number>();
     const stops: Stops<typeof database> = new Stops(context, database, ({ name, pod }) => {
+      // Stopping a pod to set its claims aside disrupts nothing, provided that it has no vote.
+      const own = context.world.database;
+      const isSetAside = stops.policy?.status?.scaleUp?.action?.uid === pod.metadata.uid;
+      if (isSetAside && own?.voters.has(own.idOf(name)) === false) return;
       for (const [member, sinceMs] of away) if (stops.isBackSince(member, sinceMs)) away.delete(member);
       away.delete(name);
       const others = [...away.keys()];
