@@ -129,7 +129,11 @@ export async function startLoader(
   await create(run, { ...PODS, namespace }, pod, { patienceMs: QUOTA_MS });
   let state: ReturnType<typeof loaderState>;
   await untilPod(context, {
-    ...{ namespace, name, isHelper: true, withinMs: options.timeoutMs ?? START_MS, patienceMs: QUOTA_MS },
+    namespace,
+    name,
+    isHelper: true,
+    withinMs: options.timeoutMs ?? START_MS,
+    patienceMs: QUOTA_MS,
     holds(found) {
       state = loaderState(found);
       return state !== undefined;

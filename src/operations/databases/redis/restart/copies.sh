@@ -144,6 +144,7 @@ has_loaded_all() {
   while read -r size end part; do
     # shellcheck disable=SC3013
     [ "$part" -ef "$source" ] || [ "$part" -ef "${source%/*}/${part##*/}" ] || return
+    [ "$size" = 0 ] || [ "$end" != x ] || return
     [ "x$(end_of "$part" "$size")" = "$end" ] || return
   done <"$1/ends"
 }

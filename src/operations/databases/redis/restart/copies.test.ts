@@ -43,6 +43,7 @@ const SHELLS = [['sh'], ['busybox', 'sh']];
 const SERVER = `folder=appendonlydir log=appendonly.aof
 cli() { case $2 in commandstats) echo "cmdstat_$called:calls=1" ;; keyspace) echo db0:keys=200,expires=1 ;; *) echo "$reported" ;; esac; }
 ask() { cli "$@"; }
+[ -z "$lacks_od" ] || od() { return 127; }
 field() { printf '%s\\n' "$2" | sed -n "s/^$1://p"; }
 setting() { case $1 in dbfilename) echo dump.rdb ;; appendonly) echo "$logs" ;; *) echo noeviction ;; esac; }`;
 
@@ -50,7 +51,7 @@ describe.for(SHELLS)('with %s', ([program, ...words]) => {
   const isMissing = spawnSync(program, [...words, '-c', ':']).status !== 0;
 
   /** Makes the copy of a server's files. Returns a function that tells whether clients are why it now has fewer keys. */
-  function keep(logs) {
+  function keep(logs, image = {}) {
     const directory = mkdtempSync(join(home, 'data-'));
     const incr = join(directory, 'appendonlydir/appendonly.aof.1.incr.aof');
     mkdirSync(join(directory, 'appendonlydir'));
@@ -59,7 +60,7 @@ describe.for(SHELLS)('with %s', ([program, ...words]) => {
     writeFileSync(join(directory, 'snapshot'), 'REDIS');
     symlinkSync('snapshot', join(directory, 'dump.rdb'));
     const run = (given, ...args) => {
-      const env = { ...process.env, directory, logs, ...given };
+      const env = { ...process.env, directory, logs, ...image, ...given };
       return spawnSync(program, [...words, '-c', `${SERVER}\n${COPIES}`, 'sh', ...args], { env, encoding: 'utf8' })
         .stdout;
     };
@@ -80,6 +81,12 @@ describe.for(SHELLS)('with %s', ([program, ...words]) => {
     expect(blamesClients('del')).toBe(false);
     rmSync(incr);
     writeFileSync(incr, COPIED.repeat(20));
+    expect(blamesClients('del')).toBe(false);
+  });
+
+  it.skipIf(isMissing)('does not blame clients if the end of the file cannot be read', () => {
+    const { incr, blamesClients } = keep('yes', { lacks_od: 'yes' });
+    writeFileSync(incr, DEL);
     expect(blamesClients('del')).toBe(false);
   });
 
