@@ -175,6 +175,14 @@ export const checkLines = (checks: readonly Check[]): readonly string[] => [
   ...table(checks.map(({ result, name, detail }) => [`  ${result}`, name, detail.split('\n')[0] ?? ''])),
 ];
 
+/** Gives a row to each check that compared data or did not pass, and only names the others. */
+function briefCheckLines(checks: readonly Check[]): readonly string[] {
+  const rows = checks.filter(({ result, proves }) => result !== 'passed' || proves === 'contents');
+  const others = [...new Set(checks.filter((check) => !rows.includes(check)).map(({ name }) => name))];
+  const label = rows.some(({ result }) => result === 'passed') ? 'Also passed' : 'Passed';
+  return [...checkLines(rows), ...(others.length > 0 ? [`  ${label}: ${others.join(', ')}`] : [])];
+}
+
 export const keptLines = (name: string | undefined, namespace: string): readonly string[] =>
   name === undefined
     ? []
@@ -186,6 +194,7 @@ export const keptLines = (name: string | undefined, namespace: string): readonly
 
 export const restoreLines = (
   { text, checks, notRestored, safetyCopy, keptVolumes, namespace, copy }: RestoreResult,
+  isVerbose: boolean,
   kubectl = 'kubectl',
 ): readonly string[] => [
   text,
@@ -193,7 +202,7 @@ export const restoreLines = (
   ...(safetyCopy === undefined
     ? []
     : [`The data that it replaced is in ${safetyCopy}. Retention does not delete that copy.`]),
-  ...checkLines(checks),
+  ...(isVerbose ? checkLines : briefCheckLines)(checks),
   ...omissionLines('Not in the backup:', notRestored),
   ...(copy
     ? [

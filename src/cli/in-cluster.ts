@@ -22,6 +22,7 @@ import { UserError } from './output.ts';
 const LOCAL_OPTIONS = [
   'yes',
   'output',
+  'verbose',
   'context',
   'kubeconfig',
   'dataDir',

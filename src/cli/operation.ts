@@ -11,14 +11,15 @@ const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
 /** Connects to the cluster selected by `options`, and runs an operation there while showing its progress. */
 export async function operate<T>(
-  options: ReachOptions,
+  options: ReachOptions & { readonly minorSteps?: ReadonlySet<string> | undefined },
   command: Command,
   run: (context: OperationContext, defaultNamespace: string, endProgress: () => void, kubectl: string) => Promise<T>,
 ): Promise<T> {
   const { client, connection, kubectl } = await reach({ ...options, dataDirNamed: isDataDirNamed(command) });
-  return withProgress((context, end) => run({ ...context, client }, connection.namespace, end, kubectl)).finally(() =>
-    client.close(),
-  );
+  return withProgress(
+    (context, end) => run({ ...context, client }, connection.namespace, end, kubectl),
+    options.minorSteps,
+  ).finally(() => client.close());
 }
 
 /**
@@ -27,11 +28,12 @@ export async function operate<T>(
  */
 export async function withProgress<T>(
   run: (context: Omit<OperationContext, 'client'>, endProgress: () => void) => Promise<T>,
+  minorSteps?: ReadonlySet<string>,
 ): Promise<T> {
   const { stderr } = process;
   stderr.on('error', () => {});
   const columns = stderr.isTTY && process.env.TERM !== 'dumb' ? stderr.columns || 80 : null;
-  const display = new ProgressDisplay((text) => stderr.write(text), systemClock, columns);
+  const display = new ProgressDisplay((text) => stderr.write(text), systemClock, columns, minorSteps);
   const cancelled = new AbortController();
   const stopListening = (): void => {
     for (const signal of SIGNALS) process.off(signal, cancel);
@@ -44,6 +46,9 @@ export async function withProgress<T>(
   for (const signal of SIGNALS) process.on(signal, cancel);
   try {
     return await run({ signal: cancelled.signal, onProgress: withHeartbeat(display.show) }, () => display.end());
+  } catch (error) {
+    display.fail();
+    throw error;
   } finally {
     stopListening();
     display.end();

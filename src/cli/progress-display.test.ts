@@ -35,3 +35,33 @@ it('leaves a wait out of the rate', async () => {
   await clock.advance(2000);
   expect(lines.at(-1)).toBe('  2.0 MiB, 1.0 MiB/s (10s)\n');
 });
+
+function brief(columns: number | null) {
+  const clock = new ManualClock();
+  let text = '';
+  const display = new ProgressDisplay((more) => (text += more), clock, columns, new Set(['minor']));
+  const step = (name: string): void => display.show({ kind: 'step', step: name, description: name });
+  // A terminal keeps only what follows the last erasure of a line.
+  const lines = (): string[] => text.split('\n').map((line) => line.split('\r\u001b[K').at(-1)!);
+  return { clock, display, step, lines };
+}
+
+it.for([null, 80])('omits a quick minor step, but not its warning (columns: %s)', (columns) => {
+  const { display, step, lines } = brief(columns);
+  step('minor');
+  display.show({ kind: 'bytes', bytes: 1 });
+  display.show({ kind: 'warning', message: 'data' });
+  step('swap');
+  step('minor');
+  display.end();
+  expect(lines()).toEqual(['! data', 'swap', '']);
+});
+
+it.for([null, 80])('names a minor step that is slow or fails (columns: %s)', async (columns) => {
+  const { clock, display, step, lines } = brief(columns);
+  step('minor');
+  await clock.advance(10_000);
+  step('minor');
+  display.fail();
+  expect(lines()).toEqual(['minor (10s)', 'minor', '']);
+});

@@ -15,13 +15,17 @@ export function humanBytes(bytes: number): string {
 /**
  * Shows progress. On a terminal, each step has one line that is redrawn while it runs. In a log, a plain line is
  * printed when a step starts, and an indented line with its progress every ten seconds.
+ *
+ * With `minorSteps`, the display is brief: those steps leave a line only if they take ten seconds or fail, and a log
+ * omits the final progress of every quicker step.
  */
 export class ProgressDisplay {
   readonly #write: (text: string) => void;
   readonly #clock: Clock;
   /** The terminal's width, or null if the output is not a terminal. */
   readonly #columns: number | null;
-  #step: { readonly description: string; readonly began: number } | undefined;
+  readonly #minorSteps: ReadonlySet<string> | undefined;
+  #step: { readonly description: string; readonly began: number; readonly isMinor: boolean } | undefined;
   #latest: Progress | undefined;
   /** True once the current step's description has been printed. */
   #isNamed = false;
@@ -29,18 +33,20 @@ export class ProgressDisplay {
   #transferBegan = 0;
   #timer: Timer | undefined;
 
-  constructor(write: (text: string) => void, clock: Clock, columns: number | null) {
+  constructor(write: (text: string) => void, clock: Clock, columns: number | null, minorSteps?: ReadonlySet<string>) {
     this.#write = write;
     this.#clock = clock;
     this.#columns = columns;
+    this.#minorSteps = minorSteps;
   }
 
   readonly show = (progress: Progress): void => {
     if (progress.kind === 'step') {
       this.end();
-      this.#step = { description: progress.description, began: this.#clock.monotonic() };
+      const isMinor = this.#minorSteps?.has(progress.step) === true;
+      this.#step = { description: progress.description, began: this.#clock.monotonic(), isMinor };
       this.#isNamed = false;
-      this.#draw();
+      this.#draw(isMinor);
     } else if (progress.kind === 'warning') this.#line(`! ${progress.message}`);
     else if (progress.kind === 'waiting' && this.#step === undefined) this.#line(progress.reason);
     else this.#latest = progress;
@@ -51,8 +57,29 @@ export class ProgressDisplay {
   end(): void {
     this.#timer?.cancel();
     if (this.#latest?.kind === 'waiting') this.#latest = undefined;
-    if (this.#step !== undefined && (this.#columns !== null || this.#latest !== undefined)) this.#line(this.#status());
+    if (this.#step !== undefined) this.#close(this.#step.isMinor);
     this.#step = this.#latest = undefined;
+  }
+
+  /** Ends the current step after an error, and names it even if it is minor. */
+  fail(): void {
+    if (this.#step?.isMinor) {
+      this.#step = { ...this.#step, isMinor: false };
+      if (this.#columns === null && !this.#isNamed) this.#line(this.#status());
+    }
+    this.end();
+  }
+
+  #close(isMinor: boolean): void {
+    if (this.#columns === null) {
+      if (this.#latest !== undefined && !this.#isBrief()) this.#line(this.#status());
+    } else if (isMinor && this.#isBrief()) this.#write('\r\u001b[K');
+    else this.#line(this.#status());
+  }
+
+  /** Whether the details of the current step are left out so far. */
+  #isBrief(): boolean {
+    return this.#minorSteps !== undefined && this.#clock.monotonic() - this.#step!.began < LOG_MS;
   }
 
   #line(text: string): void {
@@ -79,9 +106,10 @@ export class ProgressDisplay {
     return `${description}${detail && `: ${detail}`}${elapsed}`;
   }
 
-  #draw(): void {
-    if (this.#columns === null) this.#line(this.#status());
-    else
+  #draw(skipsLog = false): void {
+    if (this.#columns === null) {
+      if (!skipsLog) this.#line(this.#status());
+    } else
       this.#write(
         `\r\u001b[K${printable(this.#status())
           .replaceAll('\n', ' ')

@@ -2,6 +2,7 @@ import { formatDocuments } from '../operations/backup/documents.ts';
 import { listed } from '../operations/base/text.ts';
 import type { FirstBackup, ProtectPlan, ProtectResult } from '../operations/protect/options.ts';
 import { bullets } from './operator-text.ts';
+import { objectLines } from './protect-objects.ts';
 
 const SHORT = { StatefulSet: 'sts', Deployment: 'deploy' };
 
@@ -34,8 +35,14 @@ export const summaryLines = ({
 export const manifestText = ({ manifests }: ProtectPlan): string =>
   manifests.length === 0 ? '' : formatDocuments(manifests);
 
-export const planLines = (plan: ProtectPlan): readonly string[] => [
-  plan.create.length === 0 ? 'There is nothing to create.' : `To create:\n\n${formatDocuments(plan.create)}`,
+function creationLines({ create, namespace }: ProtectPlan, isVerbose: boolean): readonly string[] {
+  if (create.length === 0) return ['There is nothing to create.'];
+  if (isVerbose) return [`To create:\n\n${formatDocuments(create)}`];
+  return ['To create (--verbose prints the YAML):', ...objectLines(create, namespace)];
+}
+
+export const planLines = (plan: ProtectPlan, isVerbose: boolean): readonly string[] => [
+  ...creationLines(plan, isVerbose),
   ...(plan.addsProfile
     ? [
         `${SHORT[plan.kind]}/${plan.name} gets the annotation perdure.dev/data-profile=${plan.addsProfile}. Add it to your own manifest too.`,

@@ -13,6 +13,7 @@ import type { ReachOptions } from './reach.ts';
 interface Options extends ReachOptions, Omit<ProtectOptions, 'namespace' | 'name'> {
   readonly namespace?: string;
   readonly yes?: boolean;
+  readonly verbose?: boolean;
   readonly timeout?: number;
 }
 
@@ -56,6 +57,7 @@ export function registerProtect(program: Command): void {
     .option('--no-log', 'do not ship the log; there is then no point-in-time recovery')
     .option('--gate-owned', 'also gate a StatefulSet that another operator controls')
     .option('--dry-run', 'print the plan, and change nothing; -o yaml prints only the objects, for Git')
+    .option('-v, --verbose', 'include the YAML of the objects in the plan')
     .option('-y, --yes', 'do not ask for confirmation')
     .option(
       '--timeout <duration>',
@@ -75,7 +77,7 @@ async function run(argument: string, options: Options, command: Command): Promis
   const name = deployment ?? setName(argument);
   const kind = deployment === undefined ? 'StatefulSet' : 'Deployment';
   const isYaml = command.getOptionValue('output') === 'yaml';
-  const { yes = false, dryRun = isYaml, timeout: timeoutMs } = options;
+  const { yes = false, verbose = false, dryRun = isYaml, timeout: timeoutMs } = options;
   if (isYaml && yes) throw new UserError('-o yaml only prints the objects. Omit it or --yes.');
   const stray = command.options.find(
     (each) => NEED_STORE.includes(each.attributeName()) && each.attributeName() in options,
@@ -96,7 +98,7 @@ async function run(argument: string, options: Options, command: Command): Promis
         dryRun,
         annotate: !isYaml,
         timeoutMs,
-        confirm: (plan) => confirmPlan(text.planLines(plan), yes, context.signal),
+        confirm: (plan) => confirmPlan(text.planLines(plan, verbose), yes, context.signal),
       },
       context,
     ),
@@ -108,6 +110,6 @@ async function run(argument: string, options: Options, command: Command): Promis
   if (isYaml) {
     process.stderr.write(`${text.summaryLines(result).map(printable).join('\n')}\n`);
     process.stdout.write(text.manifestText(result));
-  } else printResult(options, result, (result.done ? text.resultLines : text.planLines)(result));
+  } else printResult(options, result, result.done ? text.resultLines(result) : text.planLines(result, verbose));
   if (result.done && !hasSucceeded(result)) process.exitCode = 1;
 }

@@ -6,10 +6,12 @@ import { reporting, type SharedOptions, withSharedOptions } from './backup-optio
 import { volumeLayoutOption, withAccept, withCommon } from './common.ts';
 import { UserError } from './output.ts';
 import type { ReachOptions } from './reach.ts';
+import { isVerbose, minorStepsOf } from './restore-detail.ts';
 
 interface Options extends ReachOptions, SharedOptions, Omit<RecoverOptions, 'backup' | 'moverImage'> {
   readonly protect?: boolean;
   readonly dryRun?: boolean;
+  readonly verbose?: boolean;
   readonly query?: readonly string[];
   readonly database?: string;
   readonly size?: Readonly<Record<string, string>>;
@@ -76,6 +78,7 @@ export function registerRestore(program: Command): void {
     .option('--no-log-manifests', 'use the manifests of the backup, not the later ones in its log')
     .option('--no-start', 'in a test of volumes, compare the files and start nothing')
     .option('--dry-run', 'print the steps, and change nothing')
+    .option('-v, --verbose', 'print every step and every check')
     .option(
       '--query <query>',
       'also run this query on the restored database; it fails on an error, false, 0 or no result; may be repeated',
@@ -114,7 +117,7 @@ async function withRequest<T>(
 ): Promise<T> {
   const [{ CheckFailed, withBackup }, { operate, printResult }, { checkLines }] = await modules();
   const request = requestOf(options);
-  return operate(options, command, (context, own, _, kubectl) => {
+  return operate({ ...options, minorSteps: minorStepsOf(options) }, command, (context, own, _, kubectl) => {
     const namespace = options.sourceNamespace ?? options.namespace ?? own;
     return withBackup(address, { ...request, namespace }, context, (backup) =>
       work({ ...request, backup }, context, kubectl),
@@ -142,7 +145,7 @@ async function restoreProtected(backup: string, options: Options, command: Comma
   const { resultLines } = await import('./protect-text.ts');
   const { restored, protection, warnings } = await withRequest(backup, options, command, recover);
   printResult(options, { ...restored, protection, warnings }, [
-    ...(restored ? restoreLines(restored) : []),
+    ...(restored ? restoreLines(restored, isVerbose(options)) : []),
     ...resultLines(protection),
   ]);
   if (!hasSucceeded(protection))
@@ -155,7 +158,7 @@ async function restoreProtected(backup: string, options: Options, command: Comma
 async function restoreInCluster(backup: string, options: Options, command: Command): Promise<void> {
   const [, { operate, printResult }, { restoreLines }] = await modules();
   const { runInCluster } = await import('./in-cluster.ts');
-  await operate(options, command, async (context, own, end, kubectl) => {
+  await operate({ ...options, minorSteps: minorStepsOf(options) }, command, async (context, own, end, kubectl) => {
     const namespace = options.sourceNamespace ?? options.namespace ?? own;
     const result = await runInCluster<RestoreResult>(
       'restore',
@@ -165,7 +168,7 @@ async function restoreInCluster(backup: string, options: Options, command: Comma
       end,
     );
     end();
-    printResult(options, result, restoreLines(result, kubectl));
+    printResult(options, result, restoreLines(result, isVerbose(options), kubectl));
   });
 }
 
@@ -187,7 +190,7 @@ async function run(backup: string, options: Options, command: Command): Promise<
       result: await restore(request, context),
       kubectl,
     }));
-    printResult(options, result, text.restoreLines(result, kubectl));
+    printResult(options, result, text.restoreLines(result, isVerbose(options), kubectl));
     return reportOf(result);
   });
 }
