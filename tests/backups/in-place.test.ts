@@ -200,7 +200,7 @@ describe.skipIf(!canRun || !hasPostgres).concurrent('a restore in place', () => 
     await recreate('sts/db', 'pvc/data-db-0');
     await expect(release(second)).rejects.toThrow('no longer has the volume');
     await restore();
-    await expect(release(second)).rejects.toThrow('--force');
+    await expect(release(second)).rejects.toThrow('--accept only-copy');
   });
 
   it('copies the old volumes even if it has backed up the running database', async (test) => {

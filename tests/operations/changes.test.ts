@@ -720,7 +720,7 @@ describe('move', () => {
     await cluster.pod('db-1', namespace).notReady();
     await cluster.advance(30_000);
     const [{ name, claims }] = await run(listKeptVolumes);
-    await expect(run(releaseVolumes, { name })).rejects.toThrow('--force');
+    await expect(run(releaseVolumes, { name })).rejects.toThrow('--accept only-copy');
     await expectRefused(useVolumes, { name }, 'may have accepted writes');
     const { kept } = await run(useVolumes, { name, discard: true });
     expect((await get(CLAIMS, 'data-db-1')).spec.volumeName).toBe(claims[0].volume);
@@ -849,7 +849,7 @@ it('releases what a rebuild has discarded only by force', async () => {
   expect((await cluster.explain('sts/db', namespace)).findings.map(({ reason }) => reason)).not.toContain(
     'MemberClaimRecreated',
   );
-  await expect(run(releaseVolumes, { name })).rejects.toThrow('--force');
+  await expect(run(releaseVolumes, { name })).rejects.toThrow('--accept only-copy');
 });
 
 it('restarts no member of a set whose leader was changed by hand, unless its roles are vouched for', async () => {
@@ -859,7 +859,7 @@ it('restarts no member of a set whose leader was changed by hand, unless its rol
     args[2] === 'proxy/status' ? { ...(await call()), term: undefined } : call(),
   );
   const options = { storageClass: 'fast', dryRun: true };
-  await expect(run(move, options, withoutTerms)).rejects.toThrow('--trust-roles');
+  await expect(run(move, options, withoutTerms)).rejects.toThrow('--accept role-reset');
   expect((await run(move, { ...options, trustRoles: true }, withoutTerms)).downtime).toBe('writes');
 });
 
@@ -1202,8 +1202,8 @@ describe('after a run that failed', () => {
     for (const operation of [move, move, recreate])
       await expect(run(operation, { ...FAST, ...HURRIED, manifest }, emptied)).rejects.toThrow('accept its loss');
     const [{ name }] = await run(listKeptVolumes);
-    await expect(run(releaseVolumes, { name })).rejects.toThrow('--force');
-    await expect(run(useVolumes, { name }, emptied)).rejects.toThrow('--discard');
+    await expect(run(releaseVolumes, { name })).rejects.toThrow('--accept only-copy');
+    await expect(run(useVolumes, { name }, emptied)).rejects.toThrow('--accept later-writes');
     await run(useVolumes, { name, discard: true }, emptied);
     const { history, losses } = await readLedger(cluster, { namespace, name: 'db' });
     expect(history).toEqual([]);
@@ -1216,7 +1216,7 @@ describe('after a run that failed', () => {
     const annotations = { 'simulate.perdure.dev/crash-loop.db': 'true' };
     await cluster.client.patch(here(PODS), 'db-0', 'merge', { metadata: { annotations } });
     await cluster.advance(120_000);
-    await expectRefused(useVolumes, { name }, '--discard');
+    await expectRefused(useVolumes, { name }, '--accept later-writes');
     await run(useVolumes, { name, discard: true });
     expect((await get(CLAIMS, 'data-db-0')).spec.storageClassName).toBe('standard');
   });
@@ -1243,7 +1243,9 @@ describe('after a run that failed', () => {
     });
     const stop = new AbortController();
     await expect(run(useVolumes, { name, discard: true }, impatient)).rejects.toThrow('lost');
-    await expect(run(releaseVolumes, { name: (await run(listKeptVolumes))[0].name })).rejects.toThrow('--force');
+    await expect(run(releaseVolumes, { name: (await run(listKeptVolumes))[0].name })).rejects.toThrow(
+      '--accept only-copy',
+    );
   });
 
   it('an upgrade does not give the leader an image that ran the wrong version', async () => {
@@ -1293,9 +1295,11 @@ describe('after a run that failed', () => {
   it.each([1, 2])('old volumes are released only if the leader of %d members still has its data', async (replicas) => {
     await install({ ...POSTGRES, replicas });
     const [name] = (await run(move, FAST, asPostgres(String))).keptVolumes;
-    await expect(run(releaseVolumes, { name }, reinitialized)).rejects.toThrow(/may have lost data.*--force/);
+    await expect(run(releaseVolumes, { name }, reinitialized)).rejects.toThrow(
+      /may have lost data.*--accept only-copy/,
+    );
     const silent = asPostgres(() => Promise.reject(new Error('denied')));
-    await expect(run(releaseVolumes, { name }, silent)).rejects.toThrow(/could not be checked.*--force/);
+    await expect(run(releaseVolumes, { name }, silent)).rejects.toThrow(/could not be checked.*--accept only-copy/);
     expect((await run(releaseVolumes, { name }, asPostgres(String))).deleted).toHaveLength(1);
   });
 
@@ -1305,7 +1309,7 @@ describe('after a run that failed', () => {
     await expect(run(move, { ...FAST, ...HURRIED }, guarded)).rejects.toThrow('accept its loss');
     await cluster.waitFor(here(DATA_POLICIES), 'db', ({ status }) => status.history[0].lost !== undefined);
     const [{ name }] = await run(listKeptVolumes);
-    await expect(run(useVolumes, { name }, guarded)).rejects.toThrow('--discard');
+    await expect(run(useVolumes, { name }, guarded)).rejects.toThrow('--accept later-writes');
     const { kept } = await run(useVolumes, { name, discard: true }, guarded);
     expect((await get(CLAIMS, 'data-db-0')).spec.storageClassName).toBe('standard');
     await cluster.waitFor(here(DATA_POLICIES), 'db', ({ status }) => status.history[0].lost === undefined);
@@ -1322,7 +1326,9 @@ describe('after a run that failed', () => {
       recordOf({ ...set, createdAt: '', bindings: [], templates: [], objects: [] }),
     );
     const paused = asPostgres((output) => output.replace('"paused":false', '"paused":true'));
-    await expect(run(useVolumes, { name: 'db-x-old' }, paused)).rejects.toThrow(/paused on db-1.*--discard/);
+    await expect(run(useVolumes, { name: 'db-x-old' }, paused)).rejects.toThrow(
+      /paused on db-1.*--accept replica-data/,
+    );
   });
 
   it.each([[[]], [['role-reset']]])('two leaders fail a change even if one steps down, given %j', async (accept) => {

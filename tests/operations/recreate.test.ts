@@ -93,7 +93,9 @@ describe('files that are not on a claim', () => {
   ])('are protected if %s', async (_, before, mounts) => {
     await install({ mounts: before });
     files = ['/data/a/file'];
-    await expect(plan({ ...RESTART, mounts })).rejects.toThrow(/nothing was changed.* at \/data.*--allow-unmount/);
+    await expect(plan({ ...RESTART, mounts })).rejects.toThrow(
+      /nothing was changed.* at \/data.*--accept dropped-files/,
+    );
     await plan({ ...RESTART, mounts }, { allowUnmount: true });
   });
 

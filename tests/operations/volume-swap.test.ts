@@ -665,7 +665,7 @@ describe('a database with data that its claims may lack', () => {
     await arrange();
     const before = [await list(PODS), await kept()];
     await expect(run(useVolumes, { name }, withProfile)).rejects.toThrow(
-      new RegExp(`${reason}.*perdure backup sts/db.*--discard`),
+      new RegExp(`${reason}.*perdure backup sts/db.*--accept volatile-data`),
     );
     expect([await list(PODS), await kept()]).toEqual(before);
     await run(useVolumes, { name, discard: true }, withProfile);
@@ -767,7 +767,7 @@ it('finishes a restore, with a warning, if the new data cannot be recorded', asy
   );
   expect(warnings.join()).toContain('could not be recorded (planted)');
   expect(await inService()).toEqual(SAVED);
-  await expect(run(releaseVolumes, { name })).rejects.toThrow('--force');
+  await expect(run(releaseVolumes, { name })).rejects.toThrow('--accept only-copy');
 });
 
 it('protects all kept volumes when it replaces a database that has lost data', async () => {
@@ -797,7 +797,7 @@ it('does not take an unreadable DataPolicy as evidence that no data was lost', a
   await install();
   const { keptVolumes: name } = await restoreWithCopy();
   await ready();
-  await expect(run(releaseVolumes, { name }, denied)).rejects.toThrow(/may not read DataPolicies.*--force/);
+  await expect(run(releaseVolumes, { name }, denied)).rejects.toThrow(/may not read DataPolicies.*--accept only-copy/);
   const back = await run(useVolumes, { name }, denied);
   await ready();
   await expect(run(releaseVolumes, { name: back.kept })).rejects.toThrow('may have data');

@@ -87,7 +87,8 @@ export function commandIn(line, scene) {
 
 /** The risks that a refusal offers to accept, as options. Null if it offers none. */
 export function acceptanceIn(text) {
-  const accept = [...text.matchAll(/--accept ([a-z-]+)/g)].map(([, id]) => id);
+  // The simulated user never accepts downtime.
+  const accept = [...text.matchAll(/--accept (?!downtime)([a-z-]+)/g)].map(([, id]) => id);
   const flags = ['discard', 'force'].filter((flag) => accept.length === 0 && text.includes(`--${flag}`));
   return accept.length + flags.length === 0
     ? null

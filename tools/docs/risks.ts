@@ -1,7 +1,5 @@
-import { flagFor, RISKS, type RiskId } from '../../src/operations/custody/risks.ts';
+import { olderFlagFor, RISKS, type RiskId } from '../../src/operations/custody/risks.ts';
 import { code, page, table } from './markdown.ts';
-
-const olderFlag = (id: RiskId): string => /\(or (.*)\)/.exec(flagFor(id))?.[1] ?? '';
 
 export const risksPage = (): string =>
   page('Risks that you can accept', 'src/operations/custody/risks.ts', [
@@ -9,7 +7,7 @@ export const risksPage = (): string =>
     table(
       ['ID', 'What may happen', 'Refused by', 'Also accepted by'],
       Object.entries(RISKS).map(([id, { harm, commands }]) => {
-        const flag = olderFlag(id as RiskId);
+        const flag = olderFlagFor(id as RiskId) ?? '';
         return [code(id), harm, commands, flag && code(flag)];
       }),
     ),

@@ -153,7 +153,7 @@ function warnOfUndo({ context }: Run, incoming: VolumeSet, kept: VolumeSet | und
       'StrayWritesKept',
       { undone, kept: setName(kept), release: commandFor('release', kept) },
       (p) =>
-        `${p.undone}. The converted volumes are kept as ${p.kept}, because a pod may have written to them. To delete them: ${p.release} --force`,
+        `${p.undone}. The converted volumes are kept as ${p.kept}, because a pod may have written to them. To delete them: ${p.release} --accept only-copy`,
     ),
   );
 }

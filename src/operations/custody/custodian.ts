@@ -178,8 +178,11 @@ export async function recordReplacing(
   });
   const name = nameOf(subject.workload);
   if (typeof history === 'string')
-    context.warn(`it is not known whether data was lost (${history}), so releasing any kept volumes will need --force`);
-  else if (recordsLoss(history)) context.warn(`${name} had lost data, so releasing any kept volumes will need --force`);
+    context.warn(
+      `it is not known whether data was lost (${history}), so releasing any kept volumes will need --accept only-copy`,
+    );
+  else if (recordsLoss(history))
+    context.warn(`${name} had lost data, so releasing any kept volumes will need --accept only-copy`);
 }
 
 /** Records that the data which the user chose is serving. With `endsLosses`, it has replaced the data that had any. */
@@ -196,7 +199,7 @@ export async function recordReplaced(context: Context, subject: Subject, { endsL
   context.signal.throwIfAborted();
   if (failure)
     context.warn(
-      `the identity of the data could not be recorded (${failure}), so releasing kept volumes will need --force`,
+      `the identity of the data could not be recorded (${failure}), so releasing kept volumes will need --accept only-copy`,
     );
 }
 

@@ -124,10 +124,13 @@ export function accepts(options: Options, id: RiskId): boolean {
   return options.accept?.includes(id) === true || (option !== undefined && options[option] === true);
 }
 
-/** The words that tell the user how to accept a risk, such as `--accept downtime (or --allow-downtime)`. */
-export function flagFor(id: RiskId): string {
+/** The words that tell the user how to accept a risk, such as `--accept downtime`. */
+export const flagFor = (id: RiskId): string => `--accept ${id}`;
+
+/** The flag that accepted a risk before `--accept` existed, such as `--allow-downtime`. */
+export function olderFlagFor(id: RiskId): string | undefined {
   const option = optionOf(id);
-  return `--accept ${id}${option === undefined ? '' : ` (or ${FLAGS[option]})`}`;
+  return option && FLAGS[option];
 }
 
 /**

@@ -136,7 +136,7 @@ async function checkUse(
     const loss = `${volatile}, so stopping ${workload} may lose writes`;
     if (!isUnfinished)
       throw new OperationError(
-        `nothing was changed: ${loss}. Take a backup first: perdure backup ${workload} STORE -n ${set.namespace}. Then pass ${flagFor('volatile-data')} (or --discard)`,
+        `nothing was changed: ${loss}. Take a backup first: perdure backup ${workload} STORE -n ${set.namespace}. Then pass ${flagFor('volatile-data')}`,
       );
     context.warn(loss);
   }

@@ -321,7 +321,7 @@ export const unlessDowntimeAllowed = (why: Reason): Reason =>
   inContext(
     why,
     {},
-    `${why.message}. Set rollout.allowDowntime to continue anyway; without a DataPolicy, pass --allow-downtime`,
+    `${why.message}. Set rollout.allowDowntime to continue anyway; without a DataPolicy, pass --accept downtime`,
   );
 
 /** A server that loads the same append-only file writes to its hard-linked copy too. */

@@ -102,7 +102,7 @@ export async function swapBack(context: Context, set: VolumeSet): Promise<void> 
   await returnReplicaSets(context, set.namespace, nameOf(set.workload));
   if (kept !== undefined)
     context.warn(
-      `clients may have written to the volumes ${setName(kept)}, so they are kept. Mount their claims to recover those writes. To delete them: ${commandFor('release', kept)} --force`,
+      `clients may have written to the volumes ${setName(kept)}, so they are kept. Mount their claims to recover those writes. To delete them: ${commandFor('release', kept)} --accept only-copy`,
     );
 }
 

@@ -150,7 +150,7 @@ export async function planGrowth(
   return {
     steps: [{ name: 'expand', description: `expand ${listed(claims.map(nameOf))} to ${size}`, run: grow }],
     risks: [
-      'if a file system cannot grow while it is mounted, the members restart one at a time. A restart with side effects needs --accept-risks',
+      'if a file system cannot grow while it is mounted, the members restart one at a time. A restart with side effects needs --accept side-effects',
     ],
     needs: permissions(target, 'patch'),
   };
