@@ -90,7 +90,7 @@ const OWN_PROCESS = [
   'src/operations/{backup/restore/check-members,backup/restore/safety-copy,protect/undo}.test.ts',
   'src/cli/**/*.test.ts',
   'src/store/backends/leave.test.ts',
-  'tests/{docs/manual,packaging/assemble-image,promise/backup-format-3,promise/records}.test.ts',
+  'tests/{docs/manual,packaging/assemble-image,promise/backup-format-3,promise/command-line,promise/records}.test.ts',
   'tests/operations/{protect-ownership,recover,s3-store,stops,succession}.test.ts',
 ];
 const NOT_UNIT = [...SLOW, `tests/{${Object.keys(REAL)}}/**`, '**/node_modules/**'];

@@ -3,6 +3,7 @@ import type { Command } from 'commander';
 import { durationOf, withMoverOptions } from './backup-options.ts';
 import { withAccept, withCommon } from './common.ts';
 import { UserError } from './output.ts';
+import { OverrideOption } from './override-option.ts';
 
 export const SET = 'sts/NAME';
 
@@ -22,9 +23,9 @@ export const withShared = (command: Command): Command =>
 export const restarting = (command: Command): Command =>
   withShared(
     command
-      .option('--allow-downtime', 'stop a member even if writes need it, such as the last synchronous replica')
-      .option('--accept-risks', 'restart a member that may not come back, or not with its present image or settings')
-      .option('--trust-roles', 'confirm that the members keep their roles across a restart, after a manual failover'),
+      .addOption(new OverrideOption('--allow-downtime', 'downtime'))
+      .addOption(new OverrideOption('--accept-risks', 'side-effects'))
+      .addOption(new OverrideOption('--trust-roles', 'role-reset')),
   );
 
 export const copying = (command: Command): Command =>

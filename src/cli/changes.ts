@@ -8,6 +8,7 @@ import { copying, restarting, SET, setName, withShared } from './change-options.
 import { withCommon } from './common.ts';
 import { registerMigrate } from './migrate.ts';
 import { UserError } from './output.ts';
+import { OverrideOption } from './override-option.ts';
 import { registerUpgrade } from './upgrade.ts';
 
 function podName(argument: string): { readonly name: string; readonly member: string } {
@@ -109,7 +110,7 @@ export function registerChanges(program: Command): void {
         'a file, a directory, or - for standard input; other kinds are ignored; may be repeated',
         (path: string, before: readonly string[] = []) => [...before, path],
       )
-      .option('--allow-unmount', 'accept that files on claims are unmounted, and that other files are deleted'),
+      .addOption(new OverrideOption('--allow-unmount', 'unmounted-files', 'dropped-files')),
   ).action(recreate);
   restarting(
     withInCluster(program.command('rebuild'))
@@ -119,7 +120,7 @@ export function registerChanges(program: Command): void {
         '--claim <templates>',
         "the volumeClaimTemplates with the database's files, separated by commas, if there are several",
       )
-      .option('--discard', 'even if it may have data that the leader lacks'),
+      .addOption(new OverrideOption('--discard', 'replica-data', 'later-writes')),
   ).action(action('rebuild'));
   withShared(
     withInCluster(program.command('switchover'))

@@ -48,7 +48,7 @@ export function candidatesFor(program: Command, words: readonly string[]): reado
 export function registerCompletion(program: Command): void {
   program
     .command('completion')
-    .description('print a shell completion script; for example: source <(perdure completion bash)')
+    .description('print a shell completion script')
     .addArgument(new Argument('<shell>').choices(Object.keys(SCRIPTS)))
     .action((shell: keyof typeof SCRIPTS) => void process.stdout.write(`${SCRIPTS[shell]}\n`))
     .command('candidates', { hidden: true })

@@ -8,7 +8,6 @@ export function registerCrds(program: Command): void {
     .description("print Perdure's CustomResourceDefinitions, to install them on another cluster")
     .addArgument(new Argument('[name...]', 'the CRDs to print; default: all').choices(PLURALS))
     .addOption(new Option('-o, --output <format>', 'output format').choices(['yaml', 'json']).default('yaml'))
-    .addHelpText('after', '\nExample: perdure crds | kubectl apply -f -')
     .action(async (names: readonly string[], { output }: { readonly output: string }) => {
       const [{ CRDS }, { formatDocuments }] = await Promise.all([
         import('../operations/crds/index.ts'),

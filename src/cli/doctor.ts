@@ -36,7 +36,5 @@ export function registerDoctor(program: Command): void {
     program
       .command('doctor')
       .description('check what this host allows real pods, and show how to fix what it does not'),
-  )
-    .addHelpText('after', '\nExit status: 0 if real pods can run, 2 if they cannot, 1 on errors.')
-    .action(run);
+  ).action(run);
 }

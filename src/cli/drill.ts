@@ -107,8 +107,7 @@ Faults: kill POD, pause POD, lose-node NODE, lose-zone ZONE, power-cut, partitio
 Other steps: drain NODE, delete-pod POD, roll IMAGE, restart, undo, scale N, annotate KEY=VALUE, wait T, restore-node NODE,
   restore-zone ZONE, uncordon NODE, heal; joined by "then". A target can also be leader, follower or all.
 Default: kill, pause and partition the leader, lose its zone, cut all power, and fill the leader's disk.
---data-dir only supplies images. No existing cluster is changed.
-Exit status: 0 passed, 2 failed, 3 inconclusive, 1 on errors.`,
+--data-dir only supplies images. No existing cluster is changed.`,
     )
     .action(run);
 }

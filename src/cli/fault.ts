@@ -125,9 +125,7 @@ async function sweep(options: { readonly output: OutputFormat }): Promise<void> 
 
 export function registerFault(program: Command): void {
   const fault = program.command('fault').description('inject real faults into the local cluster, and heal them');
-  withCommon(
-    fault.command('inject').description('inject a fault and check its effect; exits with 3 if it was not injected'),
-  )
+  withCommon(fault.command('inject').description('inject a fault and check its effect'))
     .argument('<kind>', FAULT_KINDS.join(', '))
     .argument('<targets...>', 'pod/NAME, node/NAME or zone/NAME')
     .option('-n, --namespace <name>', 'the namespace of the pods', 'default')

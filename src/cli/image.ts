@@ -132,10 +132,6 @@ export function registerImage(program: Command): void {
       (one: string, all: readonly string[]) => [...all, one],
       [],
     )
-    .addHelpText(
-      'after',
-      `\nExample: tar -c server | perdure image import - example/server:1 -c 'ENTRYPOINT ["/server"]' -c 'USER 1000'`,
-    )
     .action((file: string, name: string, options: CommonOptions & { readonly change: readonly string[] }) =>
       importFiles(dataDirectory(options), outputFor(options.output), file, name, options.change),
     );

@@ -24,12 +24,6 @@ interface Options extends ReachOptions, ImageSource {
 
 const CONTROLLER_FLAGS = ['--webhook', '--metrics', '--job-image', '--job-package', '--release'];
 
-const EXAMPLES = `
-Examples:
-  perdure operator install --base-image node:22-slim
-  perdure operator install --base-image node:22-slim --push registry.example.com/perdure
-  perdure operator install --image registry.example.com/perdure:TAG --set namespaces=[shop,orders]`;
-
 export function registerInstallation(operator: Command): void {
   const subcommand = (name: string, description: string, run: (options: Options) => Promise<void>): Command =>
     withCommon(operator.command(name).description(description))
@@ -65,9 +59,10 @@ export function registerInstallation(operator: Command): void {
         (one, all: string[] = []) => [...all, one],
       )
       .option('--timeout <duration>', 'how long to wait for the operator; default: 5m', durationOf('--timeout'));
-  converging('install', 'install the CRDs and the operator, and wait until its webhook answers')
-    .option('--take-over', 'adopt an operator that was installed from manifests')
-    .addHelpText('after', EXAMPLES);
+  converging('install', 'install the CRDs and the operator, and wait until its webhook answers').option(
+    '--take-over',
+    'adopt an operator that was installed from manifests',
+  );
   converging('upgrade', 'upgrade the operator to this version, or change its image or values').option(
     '--allow-downgrade',
     'replace a newer version',

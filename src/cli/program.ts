@@ -10,6 +10,7 @@ import { registerDrill } from './drill.ts';
 import { registerEnv } from './env.ts';
 import { registerEnvtest } from './envtest.ts';
 import { registerFault } from './fault.ts';
+import { withHelp } from './help/layout.ts';
 import { registerImage } from './image.ts';
 import { registerLogs } from './logs.ts';
 import { registerOperator } from './operator.ts';
@@ -56,7 +57,7 @@ const COMMANDS = [
 ];
 
 export function createProgram(version: string): Command {
-  const program = new Command('perdure')
+  const program = withHelp(new Command('perdure'))
     .description('Run, test and operate stateful workloads: a Kubernetes-compatible control plane in one process')
     .version(version)
     .showHelpAfterError('(add --help for usage)');

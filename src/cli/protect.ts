@@ -67,7 +67,6 @@ export function registerProtect(program: Command): void {
     .option('-n, --namespace <namespace>', "namespace; default: the context's")
     .option('--context <context>', 'the kubeconfig context to use')
     .option('--kubeconfig <file>', 'the kubeconfig to use; default: $KUBECONFIG, then the local cluster')
-    .addHelpText('after', '\nExample: perdure protect sts/db --store s3://backups/shop --credentials-secret s3')
     .action(run);
   command.options.find(({ long }) => long === '--output')?.choices(['text', 'json', 'yaml']);
 }

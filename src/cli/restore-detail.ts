@@ -13,7 +13,7 @@ interface DetailOptions {
  */
 const MINOR_STEPS: ReadonlySet<string> = new Set([
   ...['open-store', 'checksum', 'fit', 'prepare', 'isolate', 'start-loader', 'load-volume', 'compare-volume'],
-  ...['check-files', 'quiet', 'check-members'],
+  ...['transfer', 'check-files', 'quiet', 'check-members'],
   // The parts of a safety copy, and of shipping the rest of the log.
   ...['find-leader', 'inventory', 'count', 'start-mover', 'snapshot', 'copy', 'copy-volume', 'read-back'],
 ]);

@@ -5,6 +5,7 @@ import { hasSucceeded } from '../operations/protect/verdict.ts';
 import { reporting, type SharedOptions, withSharedOptions } from './backup-options.ts';
 import { volumeLayoutOption, withAccept, withCommon } from './common.ts';
 import { UserError } from './output.ts';
+import { OverrideOption } from './override-option.ts';
 import type { ReachOptions } from './reach.ts';
 import { isVerbose, minorStepsOf } from './restore-detail.ts';
 
@@ -50,7 +51,7 @@ export function registerRestore(program: Command): void {
       '--overwrite',
       'with --in-place: save the existing volumes to the store and overwrite them, if there is no room for new ones',
     )
-    .option('--discard', 'with --in-place: even if a paused or writable replica loses data')
+    .addOption(new OverrideOption('--discard', 'replica-data', 'later-writes'))
     .option('--no-safety-copy', 'with --in-place: do not also save the kept volumes to the store')
     .option(
       '--at <time>',

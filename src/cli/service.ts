@@ -124,6 +124,5 @@ export function registerService(program: Command): void {
     .action(uninstall);
   subcommand('status', 'show whether the service is running, and whether it starts at boot')
     .addOption(outputOption())
-    .addHelpText('after', '\nExit status: 0 if it is running, 2 if it is installed but not running, 1 on errors.')
     .action(status);
 }

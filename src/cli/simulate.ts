@@ -80,8 +80,7 @@ Steps: roll [set=S] IMAGE [never-ready=K|crash=K], undo, scale N, delete [cascad
   delete-pod POD [force=true], drain NODE [timeout=T], uncordon NODE, lose-node NODE, restore-node NODE, lose-zone ZONE,
   restore-zone ZONE, partition NODE, annotate KEY=VALUE, followers-need-leader, wait T; joined by "then".
 Database steps: leader POD, lag POD[,POD], catch-up POD[,POD], roll IMAGE format=NAME, let-go POD|SET,
-  database [failover=T|never] [replication=sync|async].
-Exit status: 0 if the desired state is reached, 2 if something is stuck or writes are lost, 1 on errors.`,
+  database [failover=T|never] [replication=sync|async].`,
     )
     .action(simulate);
   withOldSpelling(command, '--file <path...>', 'filename');

@@ -2,6 +2,7 @@ import type { Command } from 'commander';
 import type { RiskId } from '../operations/index.ts';
 import { withAccept, withCommon } from './common.ts';
 import { operate, printResult } from './operation.ts';
+import { OverrideOption } from './override-option.ts';
 import type { ReachOptions } from './reach.ts';
 
 interface Options extends ReachOptions {
@@ -32,11 +33,11 @@ export function registerVolumes(program: Command): void {
     subcommand('use', 'stop a workload or member, and start it on kept volumes; its present ones are kept in turn'),
   )
     .argument('<name>', NAME)
-    .option('--discard', 'even if recent writes may be lost')
+    .addOption(new OverrideOption('--discard', 'replica-data', 'volatile-data', 'later-writes'))
     .action(use);
   withAccept(subcommand('release', 'delete kept volumes'))
     .argument('<name>', NAME)
-    .option('--force', 'even if they may have the only copy of some data')
+    .addOption(new OverrideOption('--force', 'only-copy'))
     .option('--store <store>', 'where the safety copy of a restore is; default: where it was written')
     .action(release);
 }

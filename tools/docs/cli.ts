@@ -1,18 +1,9 @@
 import type { Command, Option } from 'commander';
+import { exampleLines } from '../../src/cli/help/layout.ts';
+import { pageOf, pathOf, TASKS } from '../../src/cli/help/pages.ts';
+import { OverrideOption } from '../../src/cli/override-option.ts';
 import { createProgram } from '../../src/cli/program.ts';
 import { code, list, page, plain, table } from './markdown.ts';
-
-const EXIT_CODES = [
-  ['0', 'all', 'Success.'],
-  ['1', 'all', 'An error, including invalid arguments or input, and a refused or interrupted operation.'],
-  ['1', '`up --wait`', 'The workloads did not become Ready within `--timeout`.'],
-  ['2', '`check`', 'There is a finding at or above the severity of `--fail-on`.'],
-  ['2', '`simulate`', 'Something is stuck or accepts no writes, a step was denied, or writes were lost.'],
-  ['2', '`doctor`', 'Real pods cannot run on this host.'],
-  ['2', '`operator status`', 'The operator is not installed, or not known to be ready.'],
-  ['2', '`drill`', 'The database failed the drill.'],
-  ['3', '`drill`', 'The drill was inconclusive.'],
-];
 
 const VARIABLES = [
   [
@@ -33,8 +24,7 @@ const VARIABLES = [
 /** The commands whose `--help` ends with a summary of the steps that their page describes in full. */
 const SCENARIO_COMMANDS = ['simulate', 'drill'];
 
-const nameOf = (command: Command): string =>
-  command.parent === null ? command.name() : `${nameOf(command.parent)} ${command.name()}`;
+const nameOf = (command: Command): string => `perdure ${pathOf(command)}`;
 
 const commandsBelow = (parent: Command): Command[] =>
   parent
@@ -46,22 +36,34 @@ const commandsBelow = (parent: Command): Command[] =>
 /** An option that at least this many commands have is described under "Common options". */
 const COMMON = 10;
 
-const linkTo = (command: Command): string =>
-  `[${code(nameOf(command).replace('perdure ', ''))}](#${nameOf(command).replaceAll(' ', '-')})`;
+const linkTo = (command: Command): string => `[${code(pathOf(command))}](#${nameOf(command).replaceAll(' ', '-')})`;
+
+interface Entry {
+  readonly name: string;
+  readonly line: string;
+  /** The heading of the option's group in the help, or an empty string. */
+  readonly group: string;
+}
 
 /** The visible options, each with its line in the reference. Options with the same line are the same option. */
-function optionsOf(command: Command): { name: string; line: string }[] {
+function optionsOf(command: Command): Entry[] {
   // The real default contains the home directory of the user who generates the page.
   command.options.find(({ long }) => long === '--data-dir')?.default('', '~/.local/share/perdure');
   const describe = (option: Option): string =>
     plain(command.createHelp().optionDescription(option).replace(' (default: [])', ''));
-  return command.options
-    .filter(({ hidden }) => !hidden)
-    .map((option) => ({ name: option.long ?? option.flags, line: `${code(option.flags)}: ${describe(option)}` }));
+  return command
+    .createHelp()
+    .visibleOptions(command)
+    .filter((option) => command.options.includes(option))
+    .map((option) => ({
+      name: option.long ?? option.flags,
+      line: `${code(option.flags)}: ${describe(option)}`,
+      group: option.helpGroupHeading ?? '',
+    }));
 }
 
-/** What `--help` prints after the options, such as examples. */
-function epilogueOf(command: Command): string {
+/** What `--help` prints between the options and the examples. */
+function notesOf(command: Command): string {
   if (SCENARIO_COMMANDS.includes(command.name()))
     return `See the [steps of a scenario](../${command.name()}.md#scenarios).`;
   let text = '';
@@ -69,35 +71,62 @@ function epilogueOf(command: Command): string {
     text += chunk;
   };
   command
-    .configureHelp({ formatHelp: () => '' })
+    .configureHelp({ ...command.configureHelp(), formatHelp: () => '' })
     .configureOutput({ writeOut })
     .outputHelp();
-  return text.trim() === '' ? '' : `\`\`\`text\n${text.trim()}\n\`\`\``;
+  return plain(text.split('\nExamples:')[0]!.trim());
 }
 
 /** Describes only the options that no earlier section has. `described` maps each line to the link that leads to it. */
-function sectionOf(command: Command, described: Map<string, string>): string[] {
-  const lines = command.registeredArguments
-    .filter(({ description }) => description !== '')
-    .map((argument) => `${code(argument.name())}: ${plain(command.createHelp().argumentDescription(argument))}`);
+function groupOf(command: Command, entries: readonly Entry[], described: Map<string, string>): string[] {
+  const lines: string[] = [];
   const shared = new Map<string, string[]>();
-  for (const { name, line } of optionsOf(command)) {
+  for (const { name, line } of entries) {
     const link = described.get(line);
     if (link === undefined) {
       described.set(line, `As for ${linkTo(command)}`);
       lines.push(line);
     } else shared.set(link, [...(shared.get(link) ?? []), code(name)]);
   }
-  const usage = command.createHelp().commandUsage(command).replace(' [options]', '');
-  const description = plain(command.description()).replace(/^./, (first) => first.toUpperCase());
+  const heading = entries[0]?.group ? `**${entries[0].group}**` : '';
+  const references = [...shared].map(([link, names]) => `${link}: ${names.join(', ')}.`).join(' ');
+  return lines.length === 0 ? [`${heading} ${references}`.trim()] : [heading, list(lines), references];
+}
+
+function sectionOf(command: Command, described: Map<string, string>): string[] {
+  const help = command.createHelp();
+  const operands = command.registeredArguments
+    .filter(({ description }) => description !== '')
+    .map((argument) => `${code(argument.name())}: ${plain(help.argumentDescription(argument))}`);
+  const entries = optionsOf(command);
+  const groups = [...new Set(entries.map(({ group }) => group))].map((heading) =>
+    entries.filter(({ group }) => group === heading),
+  );
+  const usage = help.commandUsage(command).replace(' [options]', '');
+  const commandPage = pageOf(command)!;
   return [
     `## ${nameOf(command)}`,
     usage === nameOf(command) ? '' : code(usage),
-    description,
-    list(lines),
-    [...shared].map(([link, names]) => `${link}: ${names.join(', ')}.`).join(' '),
-    epilogueOf(command),
+    plain(command.description()).replace(/^./, (first) => first.toUpperCase()),
+    ['```sh', ...exampleLines(commandPage), '```'].join('\n'),
+    list(operands),
+    ...groups.flatMap((group) => groupOf(command, group, described)),
+    notesOf(command),
+    table(
+      ['Exit status', 'Meaning'],
+      Object.entries(commandPage.exits).map(([status, meaning]) => [status, plain(meaning)]),
+    ),
   ].filter((part) => part !== '');
+}
+
+function overrideRows(commands: readonly Command[]): string[][] {
+  const rows = new Map<string, string[]>();
+  for (const command of commands)
+    for (const option of command.options.filter((each) => each instanceof OverrideOption)) {
+      const key = `${code(option.flags)}\n${code(`--accept ${option.risks.join(',')}`)}`;
+      rows.set(key, [...(rows.get(key) ?? []), linkTo(command)]);
+    }
+  return [...rows].map(([key, links]) => [...key.split('\n'), links.join(', ')]);
 }
 
 export function cliPage(): string {
@@ -105,17 +134,26 @@ export function cliPage(): string {
   const lines = commands.flatMap(optionsOf).map(({ line }) => line);
   const common = [...new Set(lines)].filter((line) => lines.filter((other) => other === line).length >= COMMON);
   const described = new Map(common.map((line) => [line, '[Common](#common-options)']));
+  const topLevel = commands.filter(({ parent }) => parent?.parent === null);
   return page('CLI reference', 'src/cli and tools/docs/cli.ts', [
-    commands
-      .filter(({ parent }) => parent?.parent === null)
-      .map(linkTo)
-      .join(', '),
+    table(
+      ['Task', 'Commands'],
+      TASKS.map(({ heading, pages }) => [
+        heading,
+        topLevel
+          .filter((command) => command.name() in pages)
+          .map(linkTo)
+          .join(', '),
+      ]),
+    ),
     '## Common options',
     'Each command lists those that it takes. `--help` describes all options of a command in one place.',
     list(common),
     '## Exit codes',
-    table(['Code', 'Command', 'Meaning'], EXIT_CODES),
-    '`why` exits with 0 even if the resource is blocked. `restore --test` exits with 0 if no check failed, even if the contents are unknown. In scripts, read `state` or `verified` from `-o json`.',
+    'Every command exits with 0 on success, and with 1 on an error, including invalid arguments and a refused or interrupted operation. Some use 2 and 3 for a verdict. The section of each command lists its exit statuses.',
+    '## Older override flags',
+    'These flags still work, but `--help` omits them because `--accept` with a [risk ID](risks.md) replaces them.',
+    table(['Flag', 'Same as', 'Commands'], overrideRows(commands)),
     '## Environment variables',
     table(['Variable', 'Effect'], VARIABLES),
     ...commands.flatMap((command) => sectionOf(command, described)),

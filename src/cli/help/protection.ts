@@ -1,0 +1,95 @@
+import type { Task } from './page.ts';
+
+export const PROTECTION: Task = {
+  heading: 'Protect and recover data',
+  pages: {
+    protect: {
+      summary: 'set up safe rollouts and tested backups',
+      flags: {
+        Store: '--store --store-size --credentials-secret --identity --store-ca --encryption-secret --restic-image',
+        Schedules: '--schedule --test-schedule --log-schedule --no-log',
+        Rollouts: '--gate-owned',
+      },
+      examples: {
+        'Gate rollouts and drains, and back up to a bucket':
+          'perdure protect sts/db -n shop --store s3://backups/shop --credentials-secret s3',
+        'See the plan first': 'perdure protect sts/db -n shop --store pvc:backups --dry-run',
+        'Write the objects for Git': 'perdure protect sts/db -n shop --store pvc:backups -o yaml > protect.yaml',
+      },
+      exits: {
+        0: 'each protection that it set up was seen to work; or the plan was only printed',
+        1: 'a gate or the first backup is not confirmed, the health or data of the database is in doubt, the plan was declined, or an error',
+      },
+    },
+    backup: {
+      summary: 'take a backup now, or list the backups in a store',
+      flags: {
+        'What to save': '--selector --with-secrets --physical --volumes --snapshots --pre-hook --post-hook',
+        'Point-in-time recovery': '--log --measure --no-measure',
+        Store: '--key-file --compress --unless-since --take-over --as-of',
+        'Evidence for restore tests': '--no-counts --value-checksums',
+        Retention: '--keep --keep-for --keep-since --accept-change --owner --keep-unowned --prune-only --dry-run',
+        'Running as a Job': '--in-cluster --credentials-from --yes',
+      },
+      examples: {
+        'Back up to a directory': 'perdure backup sts/db ./backups -n shop',
+        'Encrypt, and keep 30 days': 'perdure backup sts/db s3://backups/shop --key-file key.txt --keep-for 30d',
+        'Ship the log since the last run': 'perdure backup sts/db s3://backups/shop --log',
+        'List the backups and the recoverable times': 'perdure backup list s3://backups/shop',
+      },
+      exits: {
+        0: 'the backup is in the store, but not tested yet; or the list, dry run or pruning is complete',
+        1: 'the command was refused, failed or was interrupted',
+      },
+    },
+    restore: {
+      summary: 'restore a backup, or test that it restores',
+      flags: {
+        'Which backup': '--at --key-file --source-namespace --source-kind --history --as-of --no-log-manifests',
+        'Where to restore': '--namespace --name --member --storage-class --size --volume-layout --source-is-gone',
+        'Replacing the data of a workload': '--in-place --overwrite --no-safety-copy',
+        'Tests and checks': '--test --test-in --query --database --measure --no-start --no-verify',
+        'Recovering a lost cluster': '--protect --protect-store --credentials-secret --identity --store-ca',
+        'Single files': '--path --to',
+      },
+      examples: {
+        'Test the newest backup': 'perdure restore s3://backups/shop/db --test',
+        'Restore a copy as it was at a point in time':
+          'perdure restore s3://backups/shop/db -n copy --at 2026-01-15T12:30:00Z',
+        'Replace the data, and keep the present volumes': 'perdure restore s3://backups/shop/db -n shop --in-place',
+        'Recover in a new cluster, and resume the backups': 'perdure restore s3://backups/shop/db --protect',
+      },
+      exits: {
+        0: 'no check failed, although the contents may be unknown; scripts read "verified" from -o json',
+        1: 'a check failed; the restore was refused, failed or was interrupted; or --protect is not confirmed to work',
+      },
+    },
+    volumes: {
+      summary: 'list volumes; go back to kept ones, or delete them',
+      examples: {
+        'List the claims with their usage': 'perdure volumes -n shop',
+        'List the volumes that operations have kept': 'perdure volumes kept -n shop',
+      },
+      exits: { 0: 'the subcommand succeeded', 1: 'it was refused, or an error' },
+    },
+    'volumes list': {
+      examples: { 'Show how full every claim is': 'perdure volumes list -A' },
+      exits: { 0: 'the claims were listed', 1: 'an error' },
+    },
+    'volumes kept': {
+      examples: { 'List the kept volumes of a namespace': 'perdure volumes kept -n shop' },
+      exits: { 0: 'the kept volumes were listed, or there are none', 1: 'an error' },
+    },
+    'volumes use': {
+      examples: {
+        'Go back to kept volumes': 'perdure volumes use NAME -n shop',
+        'Go back without the writes since then': 'perdure volumes use NAME -n shop --accept later-writes',
+      },
+      exits: { 0: 'the workload has those volumes again', 1: 'the command was refused, failed or was interrupted' },
+    },
+    'volumes release': {
+      examples: { 'Delete kept volumes for good': 'perdure volumes release NAME -n shop' },
+      exits: { 0: 'the volumes were deleted', 1: 'they may have the only copy of some data, or another error' },
+    },
+  },
+};
