@@ -94,7 +94,7 @@ describe('files that are not on a claim', () => {
     await install({ mounts: before });
     files = ['/data/a/file'];
     await expect(plan({ ...RESTART, mounts })).rejects.toThrow(
-      /nothing was changed.* at \/data.*--accept dropped-files/,
+      /nothing was changed.* at \/data.*--accept (dropped|unmounted)-files/,
     );
     await plan({ ...RESTART, mounts }, { allowUnmount: true });
   });
