@@ -1,6 +1,5 @@
 // The pod that fills a replica's new volumes while the replica still has its old ones.
 
-import { compareQuantity } from '../../../base/quantity.ts';
 import { PODS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { LOADER, loaderPod, loaderState } from '../../backup/restore/loader.ts';
@@ -23,7 +22,6 @@ import { placedLike, selectorOf } from '../volumes/placement.ts';
 
 const START_MS = 15 * 60_000;
 const QUOTA_MS = 60_000;
-const SERVER_MEMORY = '384Mi';
 
 const FIND_UNWRITABLE = `for path; do
   while [ ! -e "\${path:-/}" ]; do path=\${path%/*}; done
@@ -93,18 +91,8 @@ export function seedLoaderPod(loading: Loading, { runsInits = false, lendsShell 
   return { ...pod, spec: { ...pod.spec, volumes, affinity: { ...pod.spec.affinity, nodeAffinity } } };
 }
 
-/**
- * The loader with ever smaller limits. It requests little, because the member still has its place on the node. Before
- * its limit falls below what a temporary server usually needs, exactly that is tried.
- */
-export function loaderSizes(pod: KubeObject): readonly KubeObject[] {
-  const [loader] = pod.spec.containers;
-  const resources = { ...loader.resources, limits: { ...loader.resources?.limits, memory: SERVER_MEMORY } };
-  const fitted = { ...pod, spec: { ...pod.spec, containers: [{ ...loader, resources }] } };
-  const isAmple = ({ spec }: KubeObject): boolean =>
-    compareQuantity(spec.containers[0].resources.limits.memory ?? SERVER_MEMORY, SERVER_MEMORY) >= 0;
-  return [...bySize(pod).slice(1).filter(isAmple), ...bySize(fitted).slice(1)];
-}
+/** The loader with ever smaller limits. It requests little, because the member still has its place on the node. */
+export const loaderSizes = (pod: KubeObject): readonly KubeObject[] => bySize(pod).slice(1);
 
 export interface Loader extends Member {
   stop(): Promise<void>;

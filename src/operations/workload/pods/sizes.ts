@@ -10,14 +10,16 @@ interface Sized {
 const SHARES = [1, 1 / 2, 1 / 4, 1 / 8, 1 / 16, 0];
 const LEAST_MILLICORES = 100;
 const LEAST_MEBIBYTES = 128;
+/** The limits at which shrinking pauses. MySQL needs the first to initialize a volume. */
+const MEMORY_FLOORS = [384, 192, LEAST_MEBIBYTES];
 const LEAST: Amounts = { cpu: `${LEAST_MILLICORES}m`, memory: `${LEAST_MEBIBYTES}Mi` };
 /** With less, the agent could be killed in the middle of a transfer that the API server would have carried. */
 export const AGENT_MEBIBYTES = 384;
 const FOR_AGENT: Amounts = { cpu: '500m', memory: `${AGENT_MEBIBYTES}Mi` };
 
-function shareOf({ cpu, memory, ...rest }: Amounts, share: number): Amounts {
+function shareOf({ cpu, memory, ...rest }: Amounts, share: number, floor = LEAST_MEBIBYTES): Amounts {
   const scaled = (amount: number, least: number): number => Math.min(amount, Math.max(least, amount * share));
-  const mebibytes = memory && Math.floor(scaled(quantityValue(memory) / 2 ** 20, LEAST_MEBIBYTES));
+  const mebibytes = memory && Math.floor(scaled(quantityValue(memory) / 2 ** 20, floor));
   return {
     ...rest,
     ...(cpu && { cpu: formatQuantity(quantityOfMilli(Math.floor(scaled(quantityMilli(cpu), LEAST_MILLICORES)))) }),
@@ -25,12 +27,15 @@ function shareOf({ cpu, memory, ...rest }: Amounts, share: number): Amounts {
   };
 }
 
-function resized(pod: KubeObject, requestShare: number, limitShare: number): KubeObject {
+function resized(pod: KubeObject, requestShare: number, limitShare: number, floor: number): KubeObject {
   const resize = ({ resources, ...container }: Sized): Sized => {
     // As a last resort, also replace the defaults of a LimitRange.
-    const limits = { ...(limitShare === 0 && LEAST), ...resources?.limits };
-    const requests = shareOf({ ...limits, ...resources?.requests }, requestShare);
-    return { ...container, resources: { ...resources, requests, limits: shareOf(limits, limitShare) } };
+    const capsMemory = requestShare === 0 && limitShare < 1;
+    const defaults = { ...(limitShare === 0 && LEAST), ...(capsMemory && { memory: `${floor}Mi` }) };
+    const limits = { ...defaults, ...resources?.limits };
+    const requestFloor = requestShare === 0 ? LEAST_MEBIBYTES : floor;
+    const requests = shareOf({ ...limits, ...resources?.requests }, requestShare, requestFloor);
+    return { ...container, resources: { ...resources, requests, limits: shareOf(limits, limitShare, floor) } };
   };
   const { containers, initContainers, resources: _, ...spec } = pod.spec;
   return {
@@ -44,7 +49,9 @@ function resized(pod: KubeObject, requestShare: number, limitShare: number): Kub
  * limit is killed. Each size is also offered with proportional requests, which a LimitRange may demand.
  */
 export function bySize(pod: KubeObject): readonly KubeObject[] {
-  const all = [pod, ...SHARES.flatMap((share) => [resized(pod, 0, share), resized(pod, share, share)])];
+  const downTo = (floor: number): readonly KubeObject[] =>
+    SHARES.flatMap((share) => [resized(pod, 0, share, floor), resized(pod, share, share, floor)]);
+  const all = [pod, ...MEMORY_FLOORS.flatMap(downTo)];
   return [...new Map(all.map((each) => [JSON.stringify(each), each])).values()];
 }
 
