@@ -6,9 +6,10 @@ import { shell } from '../shell/script.ts';
  * as of an earlier time. Exit status 1 is accepted, because tar returns it if a file grew. The LEADER file is excluded,
  * so that ordinal 0 leads a restored set.
  */
-const SAVE_LEDGER = `tar -cf - --exclude=./LEADER -C "\${LEDGER_DATA:-/var/lib/ledger-store}" . || [ $? = 1 ]`;
+const SAVE_LEDGER = `tar -cf - --exclude=./LEADER --exclude=./lost+found -C "\${LEDGER_DATA:-/var/lib/ledger-store}" . || [ $? = 1 ]`;
 const SURVEY_LEDGER = `printf 'data\\tdata\\t%s\\n' "\${LEDGER_DATA:-/var/lib/ledger-store}"`;
-const LOAD_LEDGER = `tar -xf - -C "\${LEDGER_DATA:-/var/lib/ledger-store}" && sync`;
+/** The volume's root and its lost+found may belong to root, so their owners, modes and times are left alone. */
+const LOAD_LEDGER = `tar -xf - --exclude=./lost+found --strip-components=1 -C "\${LEDGER_DATA:-/var/lib/ledger-store}" && sync`;
 const READ_LEDGER = `exec node -e 'const at = "http://" + require("os").hostname() + ":8080/entries?from=";
 (async () => { for (let from = 1, last = 1; from <= last; from += 1000) {
   const page = await (await fetch(at + from)).json();
