@@ -1,6 +1,7 @@
 import type { Command } from 'commander';
 import { systemClock } from '../base/clock.ts';
 import type { OperationContext } from '../operations/base/context.ts';
+import { shellQuote } from '../operations/base/text.ts';
 import { isDataDirNamed } from './common.ts';
 import { withHeartbeat } from './heartbeat.ts';
 import { printable, UserError } from './output.ts';
@@ -55,7 +56,20 @@ export async function withProgress<T>(
   }
 }
 
+/** Points a command that ends the line at the user's cluster, so that pasting it cannot change another. */
+export function withCluster(
+  line: string,
+  { context, kubeconfig }: Pick<ReachOptions, 'context' | 'kubeconfig'>,
+): string {
+  if (!/(^|\s)perdure \w.* -n [a-z0-9-]+$/.test(line)) return line;
+  const flags = Object.entries({ context, kubeconfig }).map(([flag, value]) =>
+    value ? ` --${flag} ${shellQuote(value)}` : '',
+  );
+  return line + flags.join('');
+}
+
 /** Prints `result` as JSON if the user passed `-o json`. Otherwise prints `lines`. */
-export function printResult({ output }: ReachOptions, result: object, lines: readonly string[]): void {
-  process.stdout.write(`${output === 'json' ? JSON.stringify(result) : lines.map(printable).join('\n')}\n`);
+export function printResult(options: ReachOptions, result: object, lines: readonly string[]): void {
+  const text = lines.map((line) => printable(withCluster(line, options))).join('\n');
+  process.stdout.write(`${options.output === 'json' ? JSON.stringify(result) : text}\n`);
 }
