@@ -116,7 +116,13 @@ async function switchOver(run: Run, from: string, to: string | undefined, outcom
   });
 }
 
-function plan({ snapshot }: View, to: string | undefined, formerLeader: string | undefined, outcome: Outcome): Work {
+/** @throws OperationError if the switchover is not possible */
+export function planSwitchover(
+  { snapshot }: View,
+  to: string | undefined,
+  formerLeader?: string,
+  outcome: Outcome = {},
+): Work {
   const from = choose(snapshot, to)?.leader.name;
   outcome.leader = leadersOf(snapshot)[0]!;
   if (from === undefined || (to === undefined && (formerLeader ?? from) !== from)) return NO_WORK;
@@ -136,7 +142,7 @@ export async function switchover(options: SwitchoverOptions, context: OperationC
     operation: 'switchover',
     needsHealth: true,
     command: commandLine(`switchover sts/${name}`, options, { to }),
-    plan: async (_, view, earlier) => plan(view, to, earlier?.formerLeader, outcome),
+    plan: async (_, view, earlier) => planSwitchover(view, to, earlier?.formerLeader, outcome),
   });
   return { ...result, ...outcome };
 }

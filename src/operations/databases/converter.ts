@@ -1,5 +1,6 @@
 // How a database converts its files for a release series that cannot read them. changes/upgrade/conversion/ copies the
 // volumes, and runs the conversion in a pod that has one container of each image.
+import type { KubeObject } from '../../schema/object.ts';
 import type { Container } from '../base/observed.ts';
 import type { Objection } from './upgrade-driver.ts';
 
@@ -7,12 +8,27 @@ export interface Converter {
   /** The names of the database and of its conversion program, for messages. */
   readonly product: string;
   readonly tool: string;
-  /** Why no conversion is possible under this profile. */
-  readonly unsupported?: string;
+  /** Absent if the members take their roles from their own configuration. */
+  readonly manager?: FailoverManager;
   /** Matches the manifests of replicas that copy the primary when their volume is empty. */
   readonly clonesPrimary: RegExp;
   /** Queries the running primary. @throws OperationError if its data cannot be converted */
   inspect(source: ConversionSource): Promise<Recipe>;
+}
+
+/** One member's time as the leader. `since` changes whenever any member takes the lead. */
+export interface Tenure {
+  readonly leader: string | undefined;
+  readonly since: string;
+}
+
+/** A failover manager that clones the replicas itself, and keeps its state in `records`: objects of the namespace. */
+export interface FailoverManager {
+  readonly name: string;
+  /** Undefined if the manager keeps its state elsewhere. */
+  tenureIn(records: readonly KubeObject[]): Tenure | undefined;
+  /** The state with which the converted database starts. It must keep an empty replica from starting a new database. */
+  recordsFor(records: readonly KubeObject[], identity: string): readonly KubeObject[];
 }
 
 export interface DataFiles {

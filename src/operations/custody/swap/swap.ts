@@ -350,7 +350,7 @@ export async function useSet(
     if (incoming.migration !== undefined)
       await startMigrated(context, { outgoing, incoming }).catch(failedTo(context, mayBeDown));
     else
-      for (const each of [...objects, ...(incoming.leaderRecords ?? []), ...started])
+      for (const each of [...objects, ...started])
         await putObject(context, namespace, each).catch(
           failedTo(context, `${mayBeDown}. ${each.kind} ${nameOf(each)} could not be put back`),
         );

@@ -6,7 +6,7 @@ import type { Context } from '../../base/context.ts';
 import { listed, namesOf } from '../../base/text.ts';
 import { workloadOf } from '../../workload/database.ts';
 import { leaderRecords } from '../../workload/leader-records.ts';
-import { detached, liveVersionOf, nameOf, typed } from '../../workload/objects.ts';
+import { detached, liveVersionOf, nameOf, putObject, typed } from '../../workload/objects.ts';
 import { podsIn } from '../../workload/pods/claims.ts';
 import { until } from '../../workload/pods/wait.ts';
 import { deleteObject } from '../effects.ts';
@@ -62,6 +62,8 @@ export function workloadScope(context: Context, swap: Swap, { isWanted = false, 
         await updateSet(context, latest.outgoing, { leaderRecords: records.map(({ object }) => detached(object)) });
       if (stopped !== null) await deleteStopped(context, namespace, stopped);
       for (const { target, object } of records) await deleteObject(context, target, object, underLock(context));
+      // From now on, a workload that another client recreates finds the state that belongs to the incoming volumes.
+      for (const each of latest.incoming.leaderRecords ?? []) await putObject(context, namespace, each);
       hasStopped = true;
     },
     // The pods of a workload that another client has recreated would hold the claims.

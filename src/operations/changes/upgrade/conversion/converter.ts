@@ -26,7 +26,9 @@ const START_MS = 15 * 60_000;
  */
 const REQUESTS = { cpu: '10m', memory: '64Mi' };
 
-export interface Conversion extends Pick<Converter, 'product' | 'tool'> {
+export interface Conversion extends Pick<Converter, 'product' | 'tool' | 'manager'> {
+  /** The member whose volumes are converted. */
+  readonly primary: string;
   readonly profile: DataProfile;
   readonly image: string;
   /** `from` and `to` are major versions. */

@@ -10,10 +10,9 @@ import { bindingOf } from '../../../custody/swap/bindings.ts';
 import { retain } from '../../../custody/swap/rebind.ts';
 import { stopWorkload } from '../../../custody/swap/stop.ts';
 import { newSetId, recordOutgoing, swapVolumes } from '../../../custody/swap/swap.ts';
-import { createSet, parkedName, type VolumeSet } from '../../../custody/swap/volume-set.ts';
+import { createSet, parkedName, updateSet, type VolumeSet } from '../../../custody/swap/volume-set.ts';
 import { leadersOf } from '../../../policy/snapshot.ts';
 import { detached, liveVersionOf, nameOf, typed } from '../../../workload/objects.ts';
-import { firstMember } from '../../../workload/workload.ts';
 import type { Run } from '../../change.ts';
 import { podNamed } from '../../gate/hold.ts';
 import type { View } from '../../gate/view.ts';
@@ -22,6 +21,7 @@ import { type CopyOptions, withCopies } from '../../volumes/relocate.ts';
 import { withStallLimit } from '../../wait.ts';
 import { stillFit } from '../fitness.ts';
 import { type Conversion, startConverter, tryConverter } from './converter.ts';
+import { watchTenure } from './managed.ts';
 import type { Room } from './room.ts';
 
 interface CutOver {
@@ -41,7 +41,7 @@ export async function cutOver(
 ): Promise<void> {
   const { context, journal } = run;
   const { namespace } = run.options;
-  const member = firstMember(typed(planned.set));
+  const { primary: member, manager } = conversion;
   if (room.converterWaits)
     await tryConverter(run, conversion, typed(planned.set), (await podNamed(run, member))?.spec.nodeName);
   const relocation = { member, claims, to: {}, isOffline: room.readerWaits };
@@ -56,9 +56,10 @@ export async function cutOver(
     // starts either before any files are copied to them, or after they have been compared.
     const early = room.converterWaits ? undefined : await startConverter(withStallLimit(run), conversion, place);
     await copies.begin();
+    const recordsAfterStop = await watchTenure(run, planned, manager, member);
     const { set, snapshot } = await stillFit(run, planned);
     if (leadersOf(snapshot).join() !== member) throw new OperationError(`${member} is no longer the primary`);
-    const incoming: VolumeSet = {
+    let incoming: VolumeSet = {
       namespace,
       id,
       createdAt: rfc3339Micro(context.clock.now()),
@@ -81,9 +82,14 @@ export async function cutOver(
     await retain(context, outgoing.bindings);
     context.report({ kind: 'waiting', reason: 'stopping all members' });
     const stopped = await stopWorkload(context, namespace, set, { needsData: true });
+    const records = await recordsAfterStop();
     const digests = await copies.finish();
     const converter = early ?? (await startConverter(withStallLimit(run), conversion, place, { isUrgent: true }));
     const { identity } = await converter.convert();
+    if (manager !== undefined) {
+      if (identity === undefined) throw new OperationError(`${conversion.tool} did not report the database's new ID`);
+      incoming = await updateSet(context, incoming, { leaderRecords: manager.recordsFor(records, identity) });
+    }
     if ((await liveVersionOf(context, namespace, set))?.metadata.generation !== stopped.metadata.generation)
       throw startedAgain(run);
     const { checksums, moverImage } = options;

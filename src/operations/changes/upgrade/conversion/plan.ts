@@ -22,17 +22,17 @@ import { allMembers } from '../../../policy/sets.ts';
 import { dataImage, leadersOf, reportOf } from '../../../policy/snapshot.ts';
 import { nameOf } from '../../../workload/objects.ts';
 import { permissions } from '../../../workload/permissions.ts';
-import { whyAnyExclusive } from '../../../workload/pods/exclusive.ts';
 import { memberResources } from '../../../workload/pods/helper-pod.ts';
 import { namesNeeded } from '../../../workload/references.ts';
 import { surveyOf } from '../../../workload/survey.ts';
 import { memberOf } from '../../../workload/transfer/member.ts';
 import { templateNames, volumesOf } from '../../../workload/volumes.ts';
 import { firstMember } from '../../../workload/workload.ts';
-import { inSequence, type Run, refuse, type Step, type Work } from '../../change.ts';
+import { inSequence, NO_WORK, type Run, refuse, type Step, type Work } from '../../change.ts';
 import { planStops } from '../../gate/evict.ts';
 import { look, type View } from '../../gate/view.ts';
 import { setsOf, whyNotReplaceable } from '../../set/replace.ts';
+import { planSwitchover } from '../../switchover.ts';
 import { checkNewClaims } from '../../volumes/quota.ts';
 import { claimInService, KEEPS_VOLUMES } from '../../volumes/swap.ts';
 import type { UpgradeOptions } from '../options.ts';
@@ -42,6 +42,7 @@ import { confirmUpgraded, type Target } from '../rolling.ts';
 import { withContainers, withImage } from '../template.ts';
 import { type Conversion, startConverter } from './converter.ts';
 import { cutOver } from './cut-over.ts';
+import { managerRecords } from './managed.ts';
 import { roomFor } from './room.ts';
 
 const claimOf = (set: StatefulSet, member: string, volume: string | undefined): string | undefined =>
@@ -59,17 +60,24 @@ async function clonesPrimary(
 }
 
 /**
- * Checks that the first member is the primary, and that all replicas will copy the primary's data again. Both are
- * required because the upgrade converts only the first member's volumes, and gives the replicas empty ones.
+ * Returns the member whose volumes are converted, and checks that all others, which get empty volumes, will copy it again.
+ * It is the first member, because an empty one would hold up the start of the rest. Under a failover manager and
+ * `Parallel`, it is whichever member leads.
  * @throws OperationError
  */
-async function checkTopology(run: Run, view: View, converter: Converter): Promise<void> {
+async function choosePrimary(run: Run, view: View, converter: Converter): Promise<string> {
   const { snapshot } = view;
   const { set, members, name } = snapshot.facts;
   const managed = whyNotReplaceable(view.set);
   if (managed !== undefined) refuse(managed);
-  if (converter.unsupported !== undefined) refuse(converter.unsupported);
-  if (leadersOf(snapshot).join() !== firstMember(set))
+  const { manager } = converter;
+  if (manager !== undefined && manager.tenureIn(await managerRecords(run, view)) === undefined)
+    refuse(
+      `${manager.name} keeps its state outside this namespace, where it cannot be replaced for the new version. Follow ${manager.name}'s own procedure`,
+    );
+  const leader = leadersOf(snapshot).join();
+  const mayLead = manager === undefined ? [firstMember(set)] : members.map((each) => each.name);
+  if (!mayLead.includes(leader))
     refuse(
       `only ${firstMember(set)} keeps its data in a major upgrade, but the primary is ${listed(leadersOf(snapshot)) || 'not in this StatefulSet'}`,
     );
@@ -85,10 +93,11 @@ async function checkTopology(run: Run, view: View, converter: Converter): Promis
     refuse(
       `${held.name} is paused or delayed, so it may hold rows that were deleted since, and it would start empty. Save what you need, and pass --accept replica-data`,
     );
-  if (members.length > 1 && !(await clonesPrimary(run, set, converter.clonesPrimary)))
+  if (members.length > 1 && manager === undefined && !(await clonesPrimary(run, set, converter.clonesPrimary)))
     refuse(
       `the replicas get empty volumes, and nothing in sts/${name} or its ConfigMaps shows that they then copy the primary. Scale it to 1 first`,
     );
+  return set.spec.podManagementPolicy === 'Parallel' ? leader : firstMember(set);
 }
 
 export function planStart(target: Target): Work {
@@ -128,10 +137,10 @@ async function inspect(
   options: UpgradeOptions,
   to: string,
   converter: Converter,
-): Promise<Conversion> {
+): Promise<Omit<Conversion, 'primary'>> {
   const { set, members } = snapshot.facts;
   const profile = snapshot.profile!;
-  const primary = memberOf(context, set, profile, firstMember(set));
+  const primary = memberOf(context, set, profile, leadersOf(snapshot)[0]!);
   const from = reportOf(primary.name, snapshot)?.format ?? refuse(`${primary.name} does not report its version`);
   const survey = await surveyOf(primary, backupMethodOf(profile)!.survey!, containerFor(set, profile)!);
   const stray = survey.data.find(({ volume = '' }) =>
@@ -153,6 +162,7 @@ async function inspect(
   return {
     product: converter.product,
     tool: converter.tool,
+    ...(converter.manager && { manager: converter.manager }),
     profile,
     from,
     to,
@@ -189,21 +199,21 @@ export async function planMajor(
 ): Promise<Work> {
   const { namespace, image } = options;
   const { set, members } = view.snapshot.facts;
-  await checkTopology(run, view, converter);
-  const conversion = await inspect(run, view, options, to, converter);
+  const primary = await choosePrimary(run, view, converter);
+  const switchover = leadersOf(view.snapshot).includes(primary) ? NO_WORK : planSwitchover(view, primary);
+  const conversion = { ...(await inspect(run, view, options, to, converter)), primary };
+  const replicas = members.map(({ name }) => name).filter((name) => name !== primary);
   const [ofLeader = [], ...ofReplicas] = await Promise.all(
-    members.map(({ name }) =>
+    [primary, ...replicas].map((name) =>
       Promise.all(conversion.volumes.map((volume) => claimInService(run, claimOf(set, name, volume)!))),
     ),
   );
   const [claims, emptyClaims] = [ofLeader.map(successorOf), ofReplicas.flat().map(successorOf)];
-  const exclusive = await whyAnyExclusive(run.context, ofLeader);
-  if (exclusive !== undefined) refuse(`${exclusive}, so it cannot be copied and converted`);
   await checkNewClaims(run, [...claims, ...emptyClaims]);
   await checkSwappable(run.context, namespace, view.set, [...claims, ...emptyClaims].map(nameOf));
   const movers = new Movers(run, set, options, null);
   await movers.admit();
-  const room = await roomFor(run, movers, view.snapshot.facts, claims, conversion);
+  const room = await roomFor(run, movers, view.snapshot.facts, { present: ofLeader, claims }, conversion);
   // Check that each member could be evicted, although the upgrade stops them all together. A disruption budget or
   // DataPolicy that forbids stopping one member also forbids stopping all of them.
   const { risks = [] } = await planStops(
@@ -224,12 +234,13 @@ export async function planMajor(
   ];
   return inSequence(
     planSafeguards(view, options, { series: to, upgraded, convert: (restore) => convertCopy(restore, conversion) }),
+    switchover,
     {
       steps: [convert],
       downtime: 'all',
       volumeSets: 2,
       risks: [
-        ...risksOf(conversion.recipe, members.length - 1),
+        ...risksOf(conversion.recipe, replicas.length),
         ...risks,
         ...room.risks,
         ...suggestJob(run.context, requestedBytes(set.spec.volumeClaimTemplates ?? [])),
