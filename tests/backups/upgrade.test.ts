@@ -1,69 +1,124 @@
-// Rolling upgrades of real databases under a DataPolicy and write load. Each database's own client is the witness.
+// Upgrades of real databases under a DataPolicy and write load. Each database's own client is the witness.
 
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { STORAGE_CLASSES } from '../../src/client/resources.ts';
+import { compare } from '../../src/operations/databases/upgrade-paths.ts';
 import { canRun } from '../rig/backups/site.ts';
 import { recordUpgrade } from '../rig/backups/upgrades.ts';
 import { perdure } from '../rig/cli.ts';
 import { imagesFile, startCluster } from '../rig/cluster.ts';
 import { connect } from '../rig/database.ts';
-import { mongoImage } from '../rig/databases/mongodb.ts';
 import { mysqlImage } from '../rig/databases/mysql.ts';
-import { kafkaRelease, LEAN_JVM } from '../rig/images/kafka/release.ts';
-import { fromConda } from '../rig/images/releases.ts';
-import { imageOf } from '../rig/trials/trial.ts';
 import { retry } from '../rig/waiting.ts';
-import { kafka } from '../troubles/databases/kafka.ts';
-import { mongodb } from '../troubles/databases/mongodb.ts';
 import { mysql, sql } from '../troubles/databases/mysql.ts';
-import { redis } from '../troubles/databases/redis.ts';
 import { storageClassOf } from '../troubles/manifests.ts';
 import { Stage } from '../troubles/stage.ts';
+import { UPGRADE_PATHS, type UpgradePath } from './upgrade-paths.ts';
 
-const UPGRADES = [
-  {
-    subject: redis,
-    from: 'redis:7.2.8',
-    old: () => imageOf('redis:7.2.8', fromConda('redis-server=7.2.8', 'redis-server')),
-  },
-  { subject: mysql, from: 'mysql:9.5.0', old: () => mysqlImage('9.5.0'), format: '9.6' },
-  { subject: mongodb, from: 'mongo:7.0.34', old: () => mongoImage('7.0.34'), format: '8.0' },
-  {
-    ...{ subject: kafka, from: 'apache/kafka:4.0.2', format: '4.1-IV1', flags: ['--no-backup'] },
-    old: () => imageOf('apache/kafka:4.0.2', kafkaRelease('4.0.2'), { env: LEAN_JVM }),
-  },
-];
+const WRITE_EVERY_MS = 500;
 
-describe.skipIf(!canRun)('an upgrade loses no write', { timeout: 3_600_000 }, () => {
-  it.for(UPGRADES)('from $from', async ({ subject, from, old, format, flags = [] }, { skip, onTestFinished }) => {
-    const images = [old(), ...subject.install()];
-    if (images.includes(null)) skip();
-    const cluster = await startCluster({ images: imagesFile(`upgrade-${subject.name}`, images) });
-    const store = mkdtempSync(join(tmpdir(), 'perdure-upgrade-'));
-    onTestFinished(() => cluster.remove().then(() => rmSync(store, { recursive: true })));
-    const stage = new Stage(cluster, await connect(cluster), { ...subject, image: from });
-    await stage.api.create(STORAGE_CLASSES, storageClassOf(cluster, false));
-    await stage.install();
-    const where = ['--kubeconfig', cluster.kubeconfig, '-n', stage.kube.namespace, '--backup-to', store, ...flags];
-    await stage.writer.call('resume', 500);
-    for (const set of Object.keys(subject.sets).toReversed())
-      await perdure('upgrade', `sts/${set}`, '--image', subject.image, ...where);
+async function stageFor({ subject, prefix, from, to, install }: UpgradePath, { skip, onTestFinished }) {
+  const images = [from, to].map((version) => install(prefix + version, version)).filter((each) => each !== undefined);
+  if (images.includes(null)) skip();
+  const cluster = await startCluster({ images: imagesFile(`upgrade-${subject.name}`, images) });
+  const store = mkdtempSync(join(tmpdir(), 'perdure-upgrade-'));
+  onTestFinished(() => cluster.remove().then(() => rmSync(store, { recursive: true })));
+  const stage = new Stage(cluster, await connect(cluster), { ...subject, image: prefix + from });
+  await stage.api.create(STORAGE_CLASSES, storageClassOf(cluster, false));
+  await stage.install();
+  const where = ['--kubeconfig', cluster.kubeconfig, '-n', stage.kube.namespace, '--backup-to', store, '--yes'];
+  const upgrade = async (set: string, version: string, ...flags: string[]) =>
+    JSON.parse(await perdure('upgrade', `sts/${set}`, '--image', prefix + version, ...where, ...flags, '-o', 'json'));
+  return { stage, upgrade };
+}
+
+async function expectVersion(stage: Stage, sets: readonly string[], version: string, more = {}) {
+  for (const set of sets) {
+    const { members } = (await stage.why(set)).data;
+    expect(new Set(members.map((each) => compare(each.version, version)))).toEqual(new Set([0]));
+    expect(members).toMatchObject(members.map(() => more));
+  }
+}
+
+/** Runs the printed command. Returns the database that it leaves, which may be in another namespace. */
+async function goBack(stage: Stage, command: string): Promise<Stage> {
+  const [, ...args] = command.split(' ');
+  const [, namespace] = / -n (\S+)/.exec(command);
+  const isElsewhere = namespace !== stage.kube.namespace;
+  if (isElsewhere) {
+    // The backup has no Secrets, and the host has room for only one cluster.
+    const { items } = await stage.kube.json(['get', 'secrets']);
+    await stage.remove();
+    const secrets = items.map(({ metadata: { name }, ...secret }) => ({ ...secret, metadata: { name } }));
+    await stage.kube.ok(['create', 'namespace', namespace]);
+    if (secrets.length > 0) await stage.cluster.kube.in(namespace).apply(...secrets);
+  }
+  await perdure(...args, '--kubeconfig', stage.cluster.kubeconfig, ...(args[0] === 'restore' ? ['--yes'] : []));
+  if (!isElsewhere) return stage;
+  const restored = new Stage(stage.cluster, stage.api, stage.subject, namespace);
+  await restored.writer.startIdle(stage.subject.client);
+  return restored;
+}
+
+describe.skipIf(!canRun)('an upgrade loses no write, and its way back works', { timeout: 3_600_000 }, () => {
+  it.for(Object.keys(UPGRADE_PATHS))('profile %s;', async (name, test) => {
+    const path = UPGRADE_PATHS[name];
+    const { subject, from, to, format, sets = Object.keys(subject.sets).toReversed() } = path;
+    const { stage, upgrade } = await stageFor(path, test);
+    const before = await stage.witness.acknowledged();
+    await stage.writer.call('resume', WRITE_EVERY_MS);
+    const results = [];
+    for (const set of sets) results.push(await upgrade(set, to));
     await stage.writer.call('suspend');
     await stage.healthy();
-    const facts = { version: subject.image.split(':')[1], ...(format && { format }) };
-    const { data } = await stage.why(stage.set);
-    expect(data.members).toMatchObject(stage.members.map(() => facts));
-    if (subject === kafka) {
+    await expectVersion(stage, sets, to, format && { format });
+    const ways = results.flatMap(({ wayBack }) => wayBack ?? []);
+    console.log(`${name}:`, JSON.stringify({ ...(await stage.writer.totals()), ways }));
+
+    if (name === 'kafka') {
       const describe = ['kafka-features.sh', '--bootstrap-server=localhost:9092', 'describe'];
       expect(await stage.exec(stage.members[0], describe)).toMatch(/kraft\.version.*FinalizedVersionLevel: 0/);
     }
-    await expect(perdure('upgrade', `sts/${stage.set}`, '--image', from, ...where)).rejects.toThrow(
-      'cannot read its data',
-    );
-    recordUpgrade(data.profile, from.split(':')[1], facts.version);
+    if (format) await expect(upgrade(stage.set, from)).rejects.toThrow('cannot read its data');
+    // RabbitMQ's backup has no messages.
+    if (name === 'rabbitmq') expect(ways).toEqual([]);
+    else {
+      // The first backup is from before any member was upgraded.
+      const back = await goBack(stage, ways[0].command);
+      await retry('it has the former version', () => expectVersion(back, [results[0].name], from));
+      await retry('it has the former data', async () =>
+        expect((await back.readAll()).map(Number)).toEqual(expect.arrayContaining(before)),
+      );
+      await back.witness.acceptsWrites('after the way back');
+    }
+    recordUpgrade(name, from, to);
+  });
+
+  it('under Patroni, switches over to the first member of an ordered set, and keeps the settings', async (test) => {
+    const { subject, to } = UPGRADE_PATHS.patroni;
+    const adapt = (object) => {
+      subject.adapt(object);
+      if (object.kind === 'DataPolicy') object.spec.rollout.allowDowntime = true;
+      if (object.kind !== 'StatefulSet') return;
+      Object.assign(object.spec, { podManagementPolicy: 'OrderedReady', replicas: 2 });
+      object.spec.volumeClaimTemplates[0].spec.accessModes = ['ReadWriteOnce'];
+    };
+    const path = { ...UPGRADE_PATHS.patroni, subject: { ...subject, adapt, sets: { pg: 2 } } };
+    const { stage, upgrade } = await stageFor(path, test);
+    const switchover = ['switchover', 'sts/pg', '--kubeconfig', stage.cluster.kubeconfig, '-n', stage.kube.namespace];
+    await stage.exec('pg-0', ['patronictl', 'edit-config', '--force', '--pg', 'work_mem=7MB']);
+    await retry('pg-1 leads', () => perdure(...switchover, '--to=1', '--yes'));
+    await stage.healthy();
+    await stage.writer.call('resume', WRITE_EVERY_MS);
+    await retry('it may be upgraded', () => upgrade('pg', to, '--dry-run'));
+    await upgrade('pg', to, '--no-rehearsal');
+    await stage.writer.call('suspend');
+    await stage.healthy();
+    await expectVersion(stage, ['pg'], to);
+    expect(await stage.exec('pg-1', ['psql', '-XAt', '-U', 'postgres', '-c', 'show work_mem'])).toContain('7MB');
   });
 });
 

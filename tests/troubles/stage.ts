@@ -16,10 +16,15 @@ export class Stage extends Database {
   readonly faults = new Faults(this);
   readonly witness = new Witness(this.writer);
 
-  constructor(cluster: Cluster, api, subject: Subject) {
+  constructor(
+    cluster: Cluster,
+    api,
+    subject: Subject,
+    namespace = `${subject.name}-${randomBytes(2).toString('hex')}`,
+  ) {
     const sets = Object.keys(subject.sets);
     super(cluster, api, {
-      namespace: `${subject.name}-${randomBytes(2).toString('hex')}`,
+      namespace,
       policy: sets[0],
       set: sets.at(-1),
     });

@@ -13,6 +13,8 @@ const filesIn = (directory) =>
     .filter((name) => name.endsWith('.test.ts'))
     .sort();
 
+const upgrades = (pattern) => vitest('backups', 'tests/backups/upgrade.test.ts', `--testNamePattern=${pattern}`);
+
 /** What some test files need, or take, beyond the others in their directory. `needs` names variables that only you can set. */
 const SPECIAL = {
   'backups/changes': { minutes: 45 },
@@ -22,7 +24,7 @@ const SPECIAL = {
   'backups/job-kills': { minutes: 90 },
   'backups/step-faults': { minutes: 50 },
   'backups/stories': { minutes: 20 },
-  'backups/upgrade': { minutes: 45 },
+  'backups/upgrade': { command: upgrades('^(?!.*profile \\S+;)') },
   'backups/upgrade-postgresql': { minutes: 45 },
   'charts/harsh': { minutes: 45, needs: ['PERDURE_CHARTS', 'PERDURE_CHART_IMAGES'] },
   'cluster/adoption': { needs: ['PERDURE_CHARTS'] },
@@ -52,6 +54,9 @@ const eachFile = (directory, settings, commandOf = (path) => vitest(directory, p
 const TROUBLED = `postgresql patroni redis sentinel redis-cluster mariadb galera mysql mongodb etcd zookeeper rabbitmq kafka
   kafka-zookeeper cassandra opensearch`;
 
+const UPGRADED = `redis redis-sentinel redis-cluster patroni mysql mysql-group-replication mongodb etcd zookeeper kafka rabbitmq
+  cassandra opensearch ledger-store`;
+
 /** A search runs `seeds` new seeds each time, and its command ends with the option that takes the first. */
 const search = (name, covers, seeds, ...args) => ({ name, covers, seeds, minutes: 20, command: node(...args) });
 const sequences = (name, seeds, ...flags) =>
@@ -77,6 +82,9 @@ export const SUITES = [
     env: { PERDURE_DUMP_FLAVOR: 'mysql' },
   }),
   ...eachFile('backups', { minutes: 10, install: clients('s3') }),
+  ...UPGRADED.split(/\s+/).map((name) =>
+    suite(`backups/upgrade/${name}`, 10, upgrades(`profile ${name};`), { covers: ENGINE }),
+  ),
   ...eachFile('sequences', { minutes: 30 }),
   ...eachFile('outages', { minutes: 10 }),
   ...TROUBLED.split(/\s+/).map((name) =>
