@@ -64,6 +64,13 @@ async function printed(args) {
   }
 }
 
+const TASKS =
+  `backup-schedules backup-stores backups changes data-policies database-health in-cluster kept-volumes move operator
+  point-in-time protect rebuild recreate resize restore restore-in-place retention rotate switchover upgrade volume-growth`.split(
+    /\s+/,
+  );
+const TERMS = 'gate,hold,store,verified,history,window,piece,owner,mover,kept volume,proof,safety copy'.split(',');
+
 const LEDGER = `
 apiVersion: apps/v1
 kind: StatefulSet
@@ -125,23 +132,14 @@ describe('the manual', () => {
     expect(rows.map(plain).sort()).toEqual(CHECKERS.map(({ id, title }) => plain(`${id} ${title}`)).sort());
   });
 
-  it('uses only commands and options that exist', () => {
-    const known = new Map(createProgram('').commands.map((command) => [command.name(), command]));
-    const lines = blocks
-      .filter(({ language }) => language === 'sh')
-      .flatMap(({ text }) => text.split('\n'))
-      .flatMap((line) => [...(/(?:^|[|&;] *)perdure ([^|&;#]*)/.exec(line.trim()) ?? [])].slice(1));
-    expect(lines.length).toBeGreaterThan(5);
-    const unknown = lines.filter((line) => {
-      const [name, ...rest] = words(line);
-      const command = known.get(name);
-      const all = [command, ...(command?.commands ?? [])].flatMap((each) => each?.options ?? []);
-      return (
-        (command === undefined && name !== '--version') ||
-        rest.some((word) => /^--?[a-z]/.test(word) && !all.some(({ long, short }) => [long, short].includes(word)))
-      );
-    });
-    expect(unknown).toEqual([]);
+  it.for(TASKS)('has a guarantee, a command and help after a failure in docs/%s.md', (page) => {
+    const [introduction] = read(`docs/${page}.md`).split(/^(?:```|## )/m);
+    expect(introduction).toMatch(/\*\*.+\*\*/);
+    expect(read(`docs/${page}.md`)).toMatch(/^(\$ )?(perdure|kubectl) [\s\S]*^## If /m);
+  });
+
+  it.for(TERMS)('defines "%s" in the concepts', (term) => {
+    expect(read('docs/concepts.md').match(new RegExp(`\\*\\*${term}s?\\*\\*`, 'g'))).toHaveLength(1);
   });
 
   it.for([

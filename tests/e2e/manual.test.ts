@@ -4,7 +4,6 @@ import {
   copyFileSync,
   mkdirSync,
   mkdtempSync,
-  readdirSync,
   readFileSync,
   rmSync,
   symlinkSync,
@@ -15,6 +14,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { resources, startCluster } from '../../src/testing/index.ts';
+import { BLOCKS, isGuide, isQuick, linesOf, whySkipped } from '../docs/commands.ts';
 import { PERDURE_BIN } from '../rig/cli.ts';
 import { saved, tar } from '../rig/images/layers.ts';
 import { newestKubectl } from '../rig/kubectl.ts';
@@ -25,22 +25,20 @@ import { S3, s3Lacks } from '../rig/servers/s3.ts';
 const run = promisify(execFile);
 const kubectl = newestKubectl();
 
-const guides = readdirSync(join(root, 'docs')).filter((name) => name.endsWith('.md'));
-
 /** The shell blocks of the guides, as a reader would paste them; objects are applied. tutorials.test.ts runs the tutorials. */
-const snippets = [...guides.map((name) => `docs/${name}`), 'README.md'].flatMap((page) =>
-  [...readFileSync(join(root, page), 'utf8').matchAll(/^```(sh|yaml)\n([\s\S]*?)^```/gm)].flatMap(
-    ([, language, text = '']) => {
-      if (language === 'sh') return { page, text };
-      // A workflow: what its steps run.
-      if (/^jobs:/.test(text))
-        return { page, text: [...text.matchAll(/- run: (.*)/g)].map(([, line]) => line).join('\n') };
-      // A StatefulSet would collide with the one that other pages use, so the server only validates it.
-      const flags = /^kind: StatefulSet$/m.test(text) ? ' --dry-run=server -n kube-public' : '';
-      return /^apiVersion:/.test(text) ? { page, text: `kubectl apply${flags} -f - <<'YAML'\n${text}YAML` } : [];
-    },
-  ),
-);
+const snippets = BLOCKS.filter(({ page }) => isGuide(page)).flatMap((block) => {
+  const { page, language, text } = block;
+  if (language === 'sh') return { page, text };
+  // A workflow: what its steps run.
+  if (/^jobs:/.test(text)) return { page, text: linesOf(block).join('\n') };
+  if (language !== 'yaml')
+    return linesOf(block)
+      .filter(isQuick)
+      .map((line) => ({ page, text: line }));
+  // A StatefulSet would collide with the one that other pages use, so the server only validates it.
+  const flags = /^kind: StatefulSet$/m.test(text) ? ' --dry-run=server -n kube-public' : '';
+  return /^apiVersion:/.test(text) ? { page, text: `kubectl apply${flags} -f - <<'YAML'\n${text}YAML` } : [];
+});
 
 /** `npm start` comes first here, `npm test` is the suite beside this one, and `install.test.ts` installs. */
 const ELSEWHERE = /^npm (start|test|install)\b/;
@@ -56,6 +54,8 @@ const PLACES: readonly (readonly [RegExp, string])[] = [
   [/--at \S+/g, '--at $(date -u +%FT%TZ)'],
   [/^export AWS_.*/gm, ''],
   [/--context production/g, '--context prod'],
+  // The newest backup of the earlier pages is encrypted.
+  [/^perdure restore ~\/backups\/db$/gm, 'perdure backup sts/db ~/backups\n$&'],
   // A set that is there is never written over.
   [/^perdure restore (?!.*--(?:test|dry-run)).*?(-n \w+)?(?= *#|$)/gm, 'kubectl delete sts/db pvc/data-db-0 $1 && $&'],
 ];
@@ -76,6 +76,14 @@ spec:
   volumeClaimTemplates:
     - metadata: {name: data}
       spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Mi}}}
+`;
+
+const FAST = `
+apiVersion: storage.k8s.io/v1
+kind: StorageClass
+metadata: {name: fast}
+provisioner: perdure.dev/local
+volumeBindingMode: WaitForFirstConsumer
 `;
 
 describe.skipIf(kubectl === undefined)('commands of the manual', () => {
@@ -120,13 +128,15 @@ describe.skipIf(kubectl === undefined)('commands of the manual', () => {
     Object.assign(env, s3?.env);
     await shell('npm --prefix "$CHECKOUT" start -- --detach --nodes 3');
     writeFileSync(join(home, 'db.yaml'), ['default', 'shop'].map(DB).join('---'));
+    writeFileSync(join(home, 'new.yaml'), DB('default').replace('spec:', 'spec:\n  podManagementPolicy: Parallel'));
+    writeFileSync(join(home, 'fast.yaml'), FAST);
     await shell(`
       export KUBECONFIG=~/.local/share/perdure/kubeconfig
       kubectl config set-context prod --cluster="$(kubectl config view -o jsonpath='{.contexts[0].context.cluster}')" \\
         --user="$(kubectl config view -o jsonpath='{.contexts[0].context.user}')"
       kubectl create namespace shop
       kubectl -n shop create deployment api --image registry.k8s.io/pause
-      kubectl apply -f db.yaml`);
+      kubectl apply -f db.yaml -f fast.yaml`);
   });
   afterAll(async () => {
     s3?.stop();
@@ -135,10 +145,8 @@ describe.skipIf(kubectl === undefined)('commands of the manual', () => {
   });
 
   it.for(snippets)('$page: $text', async ({ page, text }, { skip }) => {
-    skip(page === 'docs/operator.md', 'needs a cluster that is not Perdure: tests/databases/operator.test.ts');
-    skip(page === 'docs/moving.md', 'needs real Kubernetes: npm run test:cluster');
-    skip(page.startsWith('docs/drill'), 'takes minutes: drill.test.ts and the tutorial run short drills');
-    skip(text.startsWith('helm '), 'needs a chart of the reader: tests/databases runs Helm');
+    const reason = whySkipped({ page, text });
+    skip(reason !== undefined, reason);
     skip(text.includes('s3://') && s3Lacks !== null, `S3 ${s3Lacks}`);
     skip(text.includes('age-keygen') && !has('age-keygen'), 'age is not installed');
     const lines = PLACES.reduce((all, [what, here]) => all.replace(what, here), text)

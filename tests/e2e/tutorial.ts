@@ -13,7 +13,7 @@ export const stepsOf = (page: string): Step[] =>
 const VOLATILE: readonly (readonly [RegExp, string])[] = [
   [/\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(\.\d+)?(Z|\+00)/g, 'TIME'],
   [/\d{8}t\d{6}z/g, 'TIME'],
-  [/\/log\.\S+/g, '/WAL'],
+  [/-[a-z\d]{5}-old\b/g, '-ID-old'],
   // Older versions of kubectl leave this out.
   [/(?<=deleted) from \S+ namespace/g, ''],
   [/\b(\d+(\.\d+)? ?(ms|s|m|h))+\b|(?<=duration_ms )[\d.]+/g, 'DURATION'],
@@ -21,7 +21,6 @@ const VOLATILE: readonly (readonly [RegExp, string])[] = [
   [/\b127(\.\d+){3}(:\d+)?/g, 'ADDRESS'],
   [/\bpid \d+/g, 'pid PID'],
   [/\b(sha256:)?[0-9a-f]{12,}\b/g, 'DIGEST'],
-  [/\b\d+ (B-tree indexes) and \d+ tables/g, 'N $1 and N tables'],
   // How many writes a drill makes depends on the host. Whether it loses any does not.
   [/\b[1-9]\d* (writes? |found )?lost\b/g, 'SOME lost'],
   [/\b\d+ (writes acknowledged|refused|unknown|went through)/g, 'N $1'],
@@ -47,11 +46,14 @@ export function matches(shown: string, output: string): boolean {
   );
 }
 
-/** The output, shortened like the block that it replaces: after a leading `…`, only the last lines are shown. */
+/**
+ * The output, shortened like the block that it replaces: after a leading `…`, only the last lines are shown. If the
+ * block leaves out other lines too, all are returned, for the writer to shorten.
+ */
 function shortened(output: string, shown: string): string {
   const [first, ...rest] = shown.trimEnd().split('\n');
   const lines = output.trimEnd().split('\n');
-  return (first === '…' ? [first, ...lines.slice(-rest.length)] : lines).join('\n');
+  return (first === '…' && !rest.includes('…') ? [first, ...lines.slice(-rest.length)] : lines).join('\n');
 }
 
 /** The page with each output block that does not match replaced by the real output. */

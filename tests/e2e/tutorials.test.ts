@@ -40,7 +40,11 @@ const PREREQUISITES: Readonly<Record<string, Readonly<Record<string, boolean>>>>
     ...{ root: process.getuid?.() === 0, 'loop devices': existsSync('/dev/loop-control') },
     ...Object.fromEntries(['redis-server', 'nft', 'mkfs.ext4'].map((program) => [program, has(program)])),
   },
-  'postgresql.md': { ...PODS, PostgreSQL: existsSync('/usr/lib/postgresql') },
+  'postgresql.md': {
+    root: process.getuid?.() === 0,
+    kubectl: kubectl !== undefined,
+    PostgreSQL: existsSync('/usr/lib/postgresql'),
+  },
   'run-your-image.md': { ...PODS, curl: has('curl'), ldd: has('ldd') },
   'test-an-operator.md': ALL,
 };
@@ -65,7 +69,7 @@ afterAll(() => rmSync(work, { recursive: true, force: true }));
 /** Runs the commands in one shell, up to the first that fails. Returns what each printed on stdout and stderr. */
 async function follow(name: string, commands: readonly string[]): Promise<{ status: number; outputs: string[] }> {
   const home = join(work, name);
-  const account = name === 'drill' ? {} : user;
+  const account = 'root' in (PREREQUISITES[`${name}.md`] ?? {}) ? {} : user;
   const cwd = join(home, 'tutorial');
   for (const folder of [home, cwd]) {
     mkdirSync(folder);
