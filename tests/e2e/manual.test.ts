@@ -54,8 +54,8 @@ const PLACES: readonly (readonly [RegExp, string])[] = [
   [/--at \S+/g, '--at $(date -u +%FT%TZ)'],
   [/^export AWS_.*/gm, ''],
   [/--context production/g, '--context prod'],
-  // The newest backup of the earlier pages is encrypted.
-  [/^perdure restore ~\/backups\/db$/gm, 'perdure backup sts/db ~/backups\n$&'],
+  // These need a backup of the present database, and the newest one of the earlier pages is encrypted or was restored.
+  [/^perdure (restore ~\/backups\/db|backup .* --prune-only)$/gm, 'perdure backup sts/db ~/backups\n$&'],
   // A set that is there is never written over.
   [/^perdure restore (?!.*--(?:test|dry-run)).*?(-n \w+)?(?= *#|$)/gm, 'kubectl delete sts/db pvc/data-db-0 $1 && $&'],
 ];
