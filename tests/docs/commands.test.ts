@@ -1,27 +1,22 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Command, CommanderError } from 'commander';
+import { CommanderError } from 'commander';
 import { expect, it } from 'vitest';
 import { createProgram } from '../../src/cli/program.ts';
+import { commandsOf, parseOnly } from '../rig/parse-only.ts';
 import { root } from '../rig/paths.ts';
 import { BLOCKS, invocationsIn, linesOf, PAGES, runnerOf } from './commands.ts';
 
 const read = (page: string): string => readFileSync(join(root, page), 'utf8');
-const withSubcommands = (command: Command): Command[] => [command, ...command.commands.flatMap(withSubcommands)];
 
-/** What the real command line says against these arguments. It stops before the command's action. */
-async function objectionTo(args: readonly string[]): Promise<string | undefined> {
-  const parsed = new Error('parsed');
-  const program = createProgram('0').hook('preAction', () => {
-    throw parsed;
-  });
-  const silent = { writeOut: () => {}, writeErr: () => {} };
-  for (const command of withSubcommands(program)) command.exitOverride().configureOutput(silent);
-  return program.parseAsync(args, { from: 'user' }).then(
-    () => 'no action',
-    (error: Error) =>
-      error === parsed || (error instanceof CommanderError && !error.exitCode) ? undefined : error.message,
-  );
+/** What the real command line says against these arguments. `--version` and `--help` end it with status 0. */
+function objectionTo(args: readonly string[]): string | undefined {
+  try {
+    parseOnly(args);
+  } catch (error) {
+    if (!(error instanceof CommanderError) || error.exitCode !== 0) return (error as Error).message;
+  }
+  return undefined;
 }
 
 const commands = BLOCKS.flatMap((block) =>
@@ -31,10 +26,10 @@ const commands = BLOCKS.flatMap((block) =>
 );
 const run = commands.filter(({ runner }) => runner !== undefined);
 
-it(`parses all commands of the manual: ${run.length} that a test runs, and ${commands.length - run.length} others`, async () => {
+it(`parses all commands of the manual: ${run.length} that a test runs, and ${commands.length - run.length} others`, () => {
   const rejected = [];
   for (const { page, args } of commands) {
-    const objection = await objectionTo(args);
+    const objection = objectionTo(args);
     if (objection !== undefined) rejected.push(`${page}: perdure ${args.join(' ')}: ${objection}`);
   }
   expect(rejected).toEqual([]);
@@ -58,8 +53,8 @@ it.for([
   ['perdure resize sts/db', "required option '--to <size>'"],
   ['perdure backup sts/db /backups --volumes all', 'Allowed choices'],
   ['helm template db . | perdure volumes use # back', "missing required argument 'name'"],
-])('rejects %s', async ([line, objection]) => {
-  expect(await objectionTo(invocationsIn(line)[0])).toContain(objection);
+])('rejects %s', ([line, objection]) => {
+  expect(objectionTo(invocationsIn(line)[0])).toContain(objection);
 });
 
 it('names only commands and options that exist in the text', () => {
@@ -70,9 +65,7 @@ it('names only commands and options that exist in the text', () => {
         const [name, ...rest] = invocationsIn(`perdure ${text}`)[0];
         const command = program.commands.find((each) => each.name() === name);
         if (command === undefined) return true;
-        const flags = withSubcommands(command).flatMap(({ options }) =>
-          options.flatMap(({ long, short }) => [long, short]),
-        );
+        const flags = commandsOf(command).flatMap(({ options }) => options.flatMap(({ long, short }) => [long, short]));
         return rest.some((word) => /^--?[a-z]/.test(word) && ![...flags, '--help'].includes(word.split('=')[0]));
       })
       .map(([mention]) => `${page}: ${mention}`),

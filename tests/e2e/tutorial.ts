@@ -13,6 +13,7 @@ export const stepsOf = (page: string): Step[] =>
 const VOLATILE: readonly (readonly [RegExp, string])[] = [
   [/\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(\.\d+)?(Z|\+00)/g, 'TIME'],
   [/\d{8}t\d{6}z/g, 'TIME'],
+  [/(?<=restore-test-)[\w-]+/g, 'ID'],
   [/-[a-z\d]{5}-old\b/g, '-ID-old'],
   // Older versions of kubectl leave this out.
   [/(?<=deleted) from \S+ namespace/g, ''],
