@@ -15,6 +15,7 @@ import { unfinishedWork } from './custody/unfinished.ts';
 import { setsAbout } from './why/coverage.ts';
 import { type Chain, inspect, type Observed, parseSubject, type Subject } from './why/index.ts';
 import { withReports } from './why/query-sets.ts';
+import { withTriage } from './why/triage/gather.ts';
 
 export interface ExplainOptions {
   /**
@@ -26,7 +27,7 @@ export interface ExplainOptions {
 }
 
 /**
- * Explains why a resource is stuck or at risk, and how to fix it. Only reads.
+ * Explains why a resource is stuck or at risk, and how to fix it. Only reads, and logs in as a client would.
  * @example const { state, findings } = await explain({ subject: 'sts/db', namespace: 'shop' }, { client });
  * @throws OperationError
  */
@@ -47,7 +48,9 @@ export async function explain(options: ExplainOptions, given: OperationContext):
     !objects.unseen.statefulSets
   )
     await checkNotReplaced(context, subject);
-  const observed = await withReports(objects, setsAbout(subject, new World(objects, clock.now())), context);
+  const sets = setsAbout(subject, new World(objects, clock.now()));
+  const reported = await withReports(objects, sets, context);
+  const observed = await withTriage(reported, subject.kind === 'PersistentVolumeClaim' ? [] : sets, context);
   return forUser(
     () => explainWithChecks(subject, observed, clock.now()),
     () => hint(subject, observed),

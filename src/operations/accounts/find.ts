@@ -1,6 +1,7 @@
 // Finds the database accounts whose passwords are passed to a pod.
 import { commandLine } from '../base/facts/settings.ts';
 import type { StatefulSet } from '../base/observed.ts';
+import type { AccountDriver } from '../databases/account-driver.ts';
 import { containerFor, type DataProfile } from '../members/index.ts';
 import { ENGINES } from './engines.ts';
 import { type SecretKey, type Sources, settingOf, valuesIn } from './sources.ts';
@@ -16,7 +17,12 @@ export interface Found extends Omit<Account, 'secret'> {
   readonly secret: SecretKey | undefined;
 }
 
-export function accountsOf(set: StatefulSet, profile: DataProfile, sources: Sources): readonly Found[] {
+export function accountsOf(
+  set: StatefulSet,
+  profile: DataProfile,
+  sources: Sources,
+  conventions: AccountDriver['conventions'] = ENGINES.get(profile.name)?.conventions ?? [],
+): readonly Found[] {
   const container = containerFor(set, profile);
   if (container === undefined) return [];
   const values = valuesIn(container, set.spec.template.spec, sources);
@@ -25,8 +31,7 @@ export function accountsOf(set: StatefulSet, profile: DataProfile, sources: Sour
   );
   const firstSet = (names: readonly string[]) => names.find((name) => settingOf(values, name));
   const found: Found[] = [];
-  for (const { passwords, users = [], defaultUser, mayAdminister = false } of ENGINES.get(profile.name)?.conventions ??
-    []) {
+  for (const { passwords, users = [], defaultUser, mayAdminister = false } of conventions) {
     const [variable, userVariable] = [
       firstSet([...(found.length === 0 ? inCommand : []), ...passwords]),
       firstSet(users),

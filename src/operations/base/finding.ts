@@ -3,6 +3,7 @@ import type { Evidence } from './evidence.ts';
 import type { SetDataFacts } from './member-facts.ts';
 import type { Params } from './reason.ts';
 import type { Subject } from './subject.ts';
+import type { ErrorGroup, ProbeStep, RecentChange } from './triage.ts';
 
 /**
  * How serious a finding is:
@@ -77,6 +78,12 @@ export interface Chain {
   readonly evidence: readonly Evidence[];
   /** The roles and positions that the members report, if they were queried. */
   readonly data?: SetDataFacts;
+  /** The steps of a client's attempt and of the members' probes, if a database was examined. */
+  readonly probes?: readonly ProbeStep[];
+  /** The errors that the databases have logged lately, the gravest first. */
+  readonly errors?: readonly ErrorGroup[];
+  /** What changed shortly before a database's trouble began, the latest first. */
+  readonly changes?: readonly RecentChange[];
   /** The latest steps that the StatefulSet's DataPolicy took. Absent if the policy has settled. */
   readonly timeline?: readonly TimelineEntry[];
   /** A StatefulSet's worst production risks, and how many more `perdure check` reports. */

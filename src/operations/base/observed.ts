@@ -25,6 +25,7 @@ import type { StorageClass, VolumeAttachment } from '../../api/generated/types/s
 import type { KubeObject } from '../../schema/object.ts';
 import type { ContainerLog, VolumeUsage } from './evidence.ts';
 import type { SetDataFacts } from './member-facts.ts';
+import type { Triage } from './triage.ts';
 
 export type {
   MutatingWebhookConfiguration,
@@ -159,6 +160,8 @@ export interface Observed extends Objects {
   readonly written?: boolean;
   /** What the members report, for each StatefulSet that was queried. */
   readonly reports?: readonly SetDataFacts[];
+  /** What `why` has probed and read at first hand, for each StatefulSet with a profile. */
+  readonly triage?: readonly Triage[];
   /** What runs in the StatefulSets that have no profile, by `NAMESPACE/NAME`. */
   readonly recognized?: Readonly<Record<string, Recognition>>;
   /** DataPolicies, if the cluster has the CRD. */

@@ -44,6 +44,7 @@ const CAUSES: Readonly<Record<string, readonly [CheckSeverity, string]>> = {
   'held-by-policy': ['warning', 'The DataPolicy is holding a rollout or scale-down'],
   'log-retained': ['warning', 'A replication slot holds much of a volume that is filling up'],
   'may-not-stop': ['risk', 'Stopping a member now would lose data or quorum'],
+  'leader-may-return': ['warning', 'A former leader on an unreachable node may return and accept writes'],
   'member-lags': ['warning', 'A follower is behind the leader'],
   'member-silent': ['warning', 'A member did not report its state'],
   'member-unhealthy': ['warning', 'The database reports a member as unhealthy or recovering'],

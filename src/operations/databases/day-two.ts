@@ -8,6 +8,8 @@ import type { ManagedDatabase } from './database.ts';
 import type { Diagnosis } from './diagnosis.ts';
 import { ELASTICSEARCH } from './elasticsearch/index.ts';
 import { elasticsearchVersions } from './elasticsearch/upgrade/index.ts';
+import { etcdClient } from './etcd/diagnosis/client.ts';
+import { etcdLog } from './etcd/diagnosis/log.ts';
 import { ETCD } from './etcd/index.ts';
 import { etcdRestarts } from './etcd/restart/index.ts';
 import { etcdVersions } from './etcd/upgrade/index.ts';
@@ -20,21 +22,27 @@ import { mariadbRestarts } from './mariadb/restart/index.ts';
 import { mariadbVersions } from './mariadb/upgrade/index.ts';
 import type { MigrationDriver } from './migration-driver.ts';
 import { mongodbAccounts } from './mongodb/accounts/index.ts';
+import { mongodbLog } from './mongodb/diagnosis/log.ts';
 import { MONGODB } from './mongodb/index.ts';
 import { mongodbRestarts } from './mongodb/restart/index.ts';
 import { mongodbVersions } from './mongodb/upgrade/index.ts';
 import { mysqlAccounts } from './mysql/accounts/index.ts';
+import { clientFor } from './mysql/diagnosis/client.ts';
+import { mysqlLog } from './mysql/diagnosis/log.ts';
 import { MYSQL } from './mysql/index.ts';
 import { migrationFor } from './mysql/migration/index.ts';
 import { mysqlRestarts } from './mysql/restart/index.ts';
 import { mysqlVersions } from './mysql/upgrade/index.ts';
 import { OPENSEARCH } from './opensearch/index.ts';
 import { opensearchVersions } from './opensearch/upgrade/index.ts';
+import { patroniClient } from './patroni/diagnosis/client.ts';
 import { PATRONI } from './patroni/index.ts';
 import { patroniRestarts } from './patroni/restart/index.ts';
 import { patroniVersions } from './patroni/upgrade/index.ts';
 import { postgresqlAccounts } from './postgresql/accounts/index.ts';
+import { postgresqlClient } from './postgresql/diagnosis/client.ts';
 import { postgresqlImage } from './postgresql/diagnosis/image.ts';
+import { postgresqlLog } from './postgresql/diagnosis/log.ts';
 import { postgresqlSlots } from './postgresql/diagnosis/slots.ts';
 import { POSTGRESQL } from './postgresql/index.ts';
 import { postgresqlMigration } from './postgresql/migration/index.ts';
@@ -43,6 +51,8 @@ import { postgresqlVersions } from './postgresql/upgrade/index.ts';
 import { RABBITMQ } from './rabbitmq/index.ts';
 import { rabbitmqVersions } from './rabbitmq/upgrade/index.ts';
 import { redisAccounts } from './redis/accounts/index.ts';
+import { redisClient } from './redis/diagnosis/client.ts';
+import { redisLog } from './redis/diagnosis/log.ts';
 import { REDIS } from './redis/index.ts';
 import { redisMigration } from './redis/migration/index.ts';
 import { redisRestarts } from './redis/restart/index.ts';
@@ -60,15 +70,21 @@ export const MANAGED: readonly ManagedDatabase[] = [
     ...postgresqlRestarts,
     migration: postgresqlMigration,
     accounts: { postgresql: postgresqlAccounts },
-    diagnosis: { ...postgresqlImage, slots: postgresqlSlots },
+    diagnosis: { ...postgresqlImage, slots: postgresqlSlots, client: postgresqlClient, log: postgresqlLog },
   },
-  { ...PATRONI, ...patroniVersions, ...patroniRestarts, diagnosis: { slots: postgresqlSlots } },
+  {
+    ...PATRONI,
+    ...patroniVersions,
+    ...patroniRestarts,
+    diagnosis: { slots: postgresqlSlots, client: patroniClient, log: postgresqlLog },
+  },
   {
     ...MYSQL,
     ...mysqlVersions,
     ...mysqlRestarts,
     migration: migrationFor('mysql'),
     accounts: { mysql: mysqlAccounts },
+    diagnosis: { client: clientFor('mysql'), log: mysqlLog },
   },
   {
     ...MARIADB,
@@ -76,6 +92,7 @@ export const MANAGED: readonly ManagedDatabase[] = [
     ...mariadbRestarts,
     migration: migrationFor('mariadb'),
     accounts: { mariadb: mariadbAccounts },
+    diagnosis: { client: clientFor('mariadb'), log: mysqlLog },
   },
   {
     ...REDIS,
@@ -83,9 +100,16 @@ export const MANAGED: readonly ManagedDatabase[] = [
     ...redisRestarts,
     migration: redisMigration,
     accounts: { redis: redisAccounts, 'redis-cluster': redisAccounts },
+    diagnosis: { client: redisClient, log: redisLog },
   },
-  { ...MONGODB, ...mongodbVersions, ...mongodbRestarts, accounts: { mongodb: mongodbAccounts } },
-  { ...ETCD, ...etcdVersions, ...etcdRestarts },
+  {
+    ...MONGODB,
+    ...mongodbVersions,
+    ...mongodbRestarts,
+    accounts: { mongodb: mongodbAccounts },
+    diagnosis: { log: mongodbLog },
+  },
+  { ...ETCD, ...etcdVersions, ...etcdRestarts, diagnosis: { client: etcdClient, log: etcdLog } },
   { ...ZOOKEEPER, ...zookeeperVersions },
   { ...KAFKA, ...kafkaVersions },
   { ...RABBITMQ, ...rabbitmqVersions },

@@ -5,7 +5,9 @@ import type { Container, StatefulSet } from '../base/observed.ts';
 import type { Reason } from '../base/reason.ts';
 import type { World } from '../base/world.ts';
 import type { Command } from './backup-profile.ts';
+import type { ClientDriver } from './client-driver.ts';
 import type { ImageMatch } from './identify.ts';
+import type { LogFormat } from './log-format.ts';
 
 /** A StatefulSet, which need not run this database. */
 export interface Deployed {
@@ -42,4 +44,7 @@ export interface Diagnosis {
   /** Whether the pods may set up replication. Undefined if their image is not known well enough. */
   mayReplicate?(target: Deployed): boolean | undefined;
   readonly slots?: Slots;
+  readonly client?: ClientDriver;
+  /** Lines that it does not parse, such as those of a start script, are read in the common formats. */
+  readonly log?: LogFormat;
 }

@@ -9,7 +9,7 @@ import type { Subject } from '../base/subject.ts';
 import { listed, namesOf } from '../base/text.ts';
 import type { World } from '../base/world.ts';
 import { PROFILES } from '../databases/index.ts';
-import { profileOf } from '../databases/profile.ts';
+import { type DataProfile, profileOf } from '../databases/profile.ts';
 import { annotationAdvice, failoverManagerOf } from '../members/recognize.ts';
 import { profileFor } from '../members/select.ts';
 import { dataHealthOf } from './data-health.ts';
@@ -54,13 +54,23 @@ export function setsAbout(subject: Subject, world: World): readonly StatefulSet[
   return [...new Set(podsOfSubject(subject, world).flatMap((pod) => setOf(pod, world) ?? []))];
 }
 
-export function hasProfile(set: StatefulSet, world: World): boolean {
+/** The profile by which the members were queried, or else the one that matches the StatefulSet. */
+export function profileIn(set: StatefulSet, world: World): DataProfile | undefined {
+  const used = reportsOf(set, world)?.profile;
+  return profilesOf(world).find(({ name }) => name === used) ?? matchingProfile(set, world);
+}
+
+function profilesOf(world: World): readonly DataProfile[] {
   const custom = (world.observed.beside ?? []).flatMap((each) =>
     each.kind === 'DataProfile' ? (profileOf(each) ?? []) : [],
   );
-  const profiles = [...custom.filter(({ images }) => Array.isArray(images)), ...PROFILES];
-  return profileFor(set, profiles, policySpec(policyOf(set, world)).connection.container) !== undefined;
+  return [...custom.filter(({ images }) => Array.isArray(images)), ...PROFILES];
 }
+
+const matchingProfile = (set: StatefulSet, world: World): DataProfile | undefined =>
+  profileFor(set, profilesOf(world), policySpec(policyOf(set, world)).connection.container);
+
+export const hasProfile = (set: StatefulSet, world: World): boolean => matchingProfile(set, world) !== undefined;
 
 /**
  * Reports the StatefulSets that have a database profile but whose members were not queried. The result is an entry for
@@ -119,7 +129,10 @@ export function coverageOf(subject: Subject, world: World) {
       ...lists.filter((list) => read[list] && unseen[list] === undefined).map((list) => LIST_NAMES[list]),
       ...sets.flatMap((set) => about(set, dataHealthOf(set, world)?.examined)),
     ],
-    notChecked: sets.flatMap((set) => about(set, notChecked(set))),
+    notChecked: [
+      ...sets.flatMap((set) => about(set, notChecked(set))),
+      ...new Set(world.observed.triage?.flatMap(({ unread }) => unread.map((each) => world.quoteInline(each)))),
+    ],
     ...(profileNotes.length > 0 && { profileNotes }),
     unseen: [
       ...Object.entries(unseen).map(

@@ -15,6 +15,7 @@ import { coverageOf, setsAbout } from './coverage.ts';
 import { evidenceOf } from './evidence.ts';
 import { isPrecaution, withDataEffects } from './fix-effect.ts';
 import { headline } from './headline.ts';
+import { triageOf, withCauseFirst } from './triage/conclude.ts';
 
 /**
  * The maximum number of objects in a chain of causes. From symptom to root cause, the longest chain is: CronJob, Job,
@@ -212,8 +213,9 @@ export function explain(subject: Subject, observed: Observed, now: number, more?
     const where = subject.namespace === '' ? '' : ` in namespace ${subject.namespace}`;
     throw new RangeError(`there is no ${subject.kind} ${subject.name}${where}`);
   }
-  const { roots, findings } = analyse(subject, world, more);
-  const evidence = evidenceOf(subject, roots, findings, world);
+  const { roots, findings: ruled } = analyse(subject, world, more);
+  const findings = withCauseFirst(ruled, world);
+  const evidence = evidenceOf(subject, roots, ruled, world);
   const set = subject.kind === 'StatefulSet' ? world.statefulSet(subject.namespace, subject.name) : undefined;
   const data = set && reportsOf(set, world);
   const status = set && policyOf(set, world)?.status;
@@ -225,6 +227,7 @@ export function explain(subject: Subject, observed: Observed, now: number, more?
     findings,
     evidence,
     ...(data && { data }),
+    ...triageOf(findings, world),
     ...(timeline && { timeline }),
     ...coverageOf(subject, world),
   };

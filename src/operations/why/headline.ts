@@ -33,6 +33,9 @@ export function headline(
     if (state === 'blocked' || state === 'waiting') return `${state}${where}, ${counts}`;
     if (state === 'warned') return `${counts}, with warnings`;
     if (evidence.length > 0) return counts;
+    const steps = world.observed.triage?.flatMap((triage) => triage.steps) ?? [];
+    if (!steps.some(({ step, outcome }) => step === 'login' && outcome === 'passed'))
+      return `no blocker found, ${counts}, not tried as a client`;
     return `${Object.keys(world.observed.unseen).length > 0 ? 'no blocker found' : 'nothing blocks it'}, ${counts}`;
   };
   switch (kind) {

@@ -7,6 +7,7 @@ import { type Subject, sameSubject } from '../base/subject.ts';
 import { counted } from '../base/text.ts';
 import { memberTable } from '../members/table.ts';
 import { printEvidence } from './print-evidence.ts';
+import { printTriage } from './print-triage.ts';
 
 /** Functions that colour text, or leave it unchanged if colours are off. */
 export interface Paint {
@@ -66,7 +67,9 @@ export function printChain(chain: Chain, options: PrintOptions): string {
   const main = chain.findings.filter(({ severity }) => severity === 'blocks' || severity === 'waits');
   const rest = chain.findings.filter((finding) => !main.includes(finding));
   const isAboutOther = (finding: Finding): boolean => !sameSubject(finding.subject, chain.subject);
-  const evidence = printEvidence(chain.evidence, paint, options.now);
+  const evidence = [printTriage(chain, paint, options.now), printEvidence(chain.evidence, paint, options.now)]
+    .filter(Boolean)
+    .join('\n\n');
   if (main.length > 0) {
     const trees = main.map((finding) => treeOf(finding, 0, options, isAboutOther(finding)));
     // Omit the rules from a namespace overview, which is already long.

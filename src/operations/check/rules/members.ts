@@ -219,6 +219,10 @@ export const waitsForItself = check({
       return !isSidecar && LOOPS.test(script) && namesPod && !USES_OWN_NAME.test(script);
     });
     if (waiting === undefined) return null;
+    // A running pod has got past its init containers.
+    const { spec, status } = target.world.pod(target.namespace, pod) ?? {};
+    const hasPassed = spec?.initContainers?.some((each) => inlineScript(each) === inlineScript(waiting));
+    if (!target.world.observed.written && status?.phase === 'Running' && hasPassed) return null;
     return {
       says: reason(
         'InitContainerWaitsForOwnPod',

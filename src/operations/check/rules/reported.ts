@@ -10,7 +10,7 @@ import { hasProfile, recognitionFor } from '../../why/coverage.ts';
 import { editSet } from '../fixes.ts';
 import { check } from '../rule.ts';
 
-const source = 'docs/why.md, members that keep data';
+const source = 'docs/reference/why.md, members that keep data';
 
 export const votersLeft = check({
   id: 'voters-left',

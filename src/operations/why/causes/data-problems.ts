@@ -21,8 +21,9 @@ import { clientFixes } from '../client-fixes.ts';
 import { dataHealthOf } from '../data-health.ts';
 import { rebuildFix } from '../day-two.ts';
 import { readLog } from '../fixes.ts';
+import { leaderMayReturn } from './leader-may-return.ts';
 
-const source = 'docs/why.md, members that keep data';
+const source = 'docs/reference/why.md, members that keep data';
 const SEVERITIES = { blocking: 'blocks', warning: 'warning', risk: 'risk' } as const;
 
 /** Maps a problem's reason code to the ID of the cause that reports it. `data-unhealthy` reports all other codes. */
@@ -220,4 +221,5 @@ export const DATA_CAUSES: readonly Cause[] = [
   memberLags,
   failoverImpossible,
   memberSilent,
+  leaderMayReturn,
 ];

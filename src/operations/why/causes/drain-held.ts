@@ -6,7 +6,10 @@ import type { Node } from '../../base/observed.ts';
 import { reason } from '../../base/reason.ts';
 import { ageText, listed } from '../../base/text.ts';
 import type { World } from '../../base/world.ts';
-import { currentHolds } from '../../policy/held-evictions.ts';
+import { currentHolds, HOLD_RENEWAL_MS } from '../../policy/held-evictions.ts';
+
+/** A client that is still trying has renewed its hold by then. */
+const ABANDONED_AFTER_MS = HOLD_RENEWAL_MS + 30_000;
 
 function withoutOperator({ metadata }: Node, world: World): Found | null {
   if (stoppedOperator(world) === undefined) return null;
@@ -40,20 +43,34 @@ export const drainHeld = cause({
     const holds = policies.flatMap(({ metadata: { namespace, name }, status = {} }) =>
       currentHolds(status, pods, world.now)
         .filter((hold) => hold.node === node.metadata.name)
-        .map(({ member, user, reason: code, message, since }) => ({
+        .map(({ member, user, reason: code, message, since, lastRefusedAt }) => ({
           policy: `${namespace}/${name}`,
           member,
           user,
           code,
           text: world.quoteInline(message),
           ageMs: world.since(since),
+          quietMs: world.since(lastRefusedAt),
         })),
     );
     const unanswered = withoutOperator(node, world);
     if (unanswered !== null || holds.length === 0) return unanswered;
+    const active = holds.filter(({ quietMs }) => quietMs < ABANDONED_AFTER_MS);
+    if (active.length === 0)
+      return {
+        severity: 'note',
+        says: reason('DrainAbandoned', { holds }, (p) =>
+          listed(
+            p.holds.map(
+              ({ policy, member, user, quietMs }) =>
+                `DataPolicy ${policy} kept ${user} from evicting ${member} ${ageText(quietMs)} ago, and has recorded no attempt since`,
+            ),
+          ),
+        ),
+      };
     return {
       severity: 'blocks',
-      says: reason('DrainHeldByPolicy', { holds }, (p) =>
+      says: reason('DrainHeldByPolicy', { holds: active }, (p) =>
         listed(
           p.holds.map(
             ({ policy, member, user, text, ageMs }) =>
@@ -62,7 +79,7 @@ export const drainHeld = cause({
         ),
       ),
       rule: {
-        text: 'A DataPolicy refuses an eviction until the member can stop safely. A refusal is reported for ten minutes.',
+        text: 'A DataPolicy refuses an eviction until the member can stop safely.',
         source: 'docs/data-policies.md',
       },
     };

@@ -29,7 +29,7 @@ export const mayNotStop = cause({
           : data.votes
             ? 'Voters that do not respond do not count towards the quorum. Without a quorum, the database can neither commit writes nor elect a leader.'
             : 'Writes that only one member has are lost with its volume or in a failover, and synchronous commits stop without their replicas.',
-        source: 'docs/why.md, members that keep data',
+        source: 'docs/reference/why.md, members that keep data',
       },
     };
   },

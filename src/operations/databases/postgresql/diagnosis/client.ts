@@ -1,0 +1,29 @@
+import { attemptWith, type ClientDriver } from '../../client-driver.ts';
+import { postgresqlAccounts } from '../accounts/index.ts';
+import { psql } from '../login.ts';
+
+const ATTEMPT = `PATH=\${PATRONI_POSTGRESQL_BIN_DIR:+$PATRONI_POSTGRESQL_BIN_DIR:}$PATH
+unset PGHOSTADDR PGSERVICE PGOPTIONS PGTARGETSESSIONATTRS
+export PGHOST="$to_host" PGPORT="$to_port" PGUSER="\${to_user:-postgres}" PGPASSWORD="$to_password" PGPASSFILE=/nonexistent
+export PGDATABASE="\${to_database:-postgres}" PGAPPNAME=perdure PGCONNECT_TIMEOUT=5 PGSSLMODE=prefer
+report bounded psql -XAtqw -c 'select 1'`;
+
+/** PostgreSQL itself locks no account, but these extensions do, and so can a directory. */
+const RESTRICTIONS = `select 'lockable *' where current_setting('shared_preload_libraries') ~ 'credcheck|password_?policy|auth_mon|pg_tle'
+or exists (select from pg_hba_file_rules where auth_method in ('ldap', 'pam', 'radius', 'bsd'))`;
+
+export const postgresqlClient: ClientDriver = {
+  port: 5432,
+  schemes: /^(jdbc:)?postgres(ql)?(\+\w+)?$/,
+  conventions: postgresqlAccounts.conventions,
+  databases: ['POSTGRES_DB', 'POSTGRES_DATABASE', 'POSTGRESQL_DATABASE'],
+  attempt: (...args) => attemptWith([ATTEMPT], ...args),
+  restrictions: psql(RESTRICTIONS),
+  errors: {
+    inconclusive:
+      /valid client certificate|certificate authentication|GSSAPI|SSL error|rejects connection for host "[^"]*", user "postgres"/,
+    rejected: /authentication failed|no password supplied|pg_hba\.conf|role "[^"]*" does not exist/,
+    server: /\b(ERROR|FATAL|PANIC): /,
+  },
+  mayBeUnused: /pg_hba\.conf|database "[^"]*" does not exist/,
+};

@@ -1,0 +1,63 @@
+// Makes one connection from a member, and judges the client's error.
+import type { ProbeStep } from '../../base/triage.ts';
+import { type Attempt, type ClientDriver, PROBE_USER } from '../../databases/client-driver.ts';
+import type { Peer, Session } from '../../databases/driver.ts';
+import { notTried, type Result, runProbes } from './member-probes.ts';
+
+export interface Prober {
+  readonly session: Session;
+  readonly driver: ClientDriver;
+  readonly from: Peer;
+}
+
+export interface Address {
+  readonly host: string;
+  readonly port: number;
+}
+
+/** How far a client got. */
+export type Verdict =
+  | { readonly kind: 'served' }
+  | { readonly kind: 'unknown' | 'unreachable' | 'rejected' | 'error'; readonly message: string };
+
+const NETWORK =
+  /connection refused|timed out|timeout expired|deadline exceeded|i\/o timeout|no route to host|unreachable|no such host|can't connect to|closed the connection unexpectedly|lost connection to/i;
+
+/** An error that fits no pattern may be the probe's own, so it is never taken for a failure. */
+export function verdictOf(error: string | null, { errors }: ClientDriver): Verdict {
+  if (error === null) return { kind: 'served' };
+  const lines = error.split('\n');
+  const patterns = [
+    ['unknown', errors.inconclusive],
+    ['rejected', errors.rejected],
+    ['error', errors.server],
+    ['unreachable', NETWORK],
+  ] as const;
+  for (const [kind, pattern] of patterns) {
+    const message = lines.find((line) => pattern.test(line));
+    if (message !== undefined) return { kind, message };
+  }
+  return { kind: 'unknown', message: error };
+}
+
+export const logIn = ({ session, driver, from }: Prober, attempt: Attempt): Promise<Verdict> =>
+  driver.attempt(session, from, attempt).then(
+    (error) => verdictOf(error, driver),
+    ({ message }: Error) => ({ kind: 'unknown', message }),
+  );
+
+/** Connects without a real account. */
+export const greet = (prober: Prober, address: Address): Promise<Verdict> =>
+  logIn(prober, { ...address, user: prober.driver.mayBeOpen ? '' : PROBE_USER, password: '', database: '' });
+
+export function connectResult(verdict: Verdict): Result {
+  if (verdict.kind === 'unknown') return notTried(verdict.message);
+  return verdict.kind === 'unreachable' ? { outcome: 'failed', message: verdict.message } : { outcome: 'passed' };
+}
+
+/** Whether a port accepts connections. */
+export async function knock(prober: Prober, address: Address): Promise<Pick<ProbeStep, 'outcome' | 'message'>> {
+  if (prober.driver.needsHandshake) return connectResult(await greet(prober, address));
+  const probe = `port:${address.host}:${address.port}` as const;
+  return (await runProbes(prober.session, prober.from, [probe]))(probe);
+}

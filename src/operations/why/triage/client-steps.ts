@@ -1,0 +1,142 @@
+// Tries a database as a client: resolves each Service, connects, and logs in. The first failure ends a route.
+import type { ProbeStep } from '../../base/triage.ts';
+import type { World } from '../../base/world.ts';
+import { type Address, connectResult, greet, knock, logIn, type Prober, type Verdict } from './attempts.ts';
+import type { ClientPod, Login } from './logins.ts';
+import { type MemberResults, notTried, type Result } from './member-probes.ts';
+import { closedBy, deniedBy, type Route } from './routes.ts';
+
+const MAX_LOGINS = 4;
+
+export interface ClientPlan {
+  readonly routes: readonly Route[];
+  readonly clients: readonly ClientPod[];
+  /** The accounts of the server's variables. They are tried on the first route that can be tried. */
+  readonly logins: readonly Login[];
+  /** What stands for the login's result if it must not be tried. */
+  excuse(login: Login, isClients: boolean): Verdict | undefined;
+  resolved: MemberResults['resolved'];
+  /** Waits before a failed connection is repeated. */
+  pause(): Promise<void>;
+}
+
+interface Path {
+  readonly address: Address;
+  /** The address of a member behind the route. */
+  readonly direct: Address;
+  readonly target: string;
+}
+
+/** Goes through the cluster IP, unless that would test something other than what clients meet. */
+function pathOf(route: Route, { from }: Prober, world: World): Path | string {
+  const { service, clusterIP, port, targetPort, backends, hasUnready } = route;
+  const denial = backends.map((pod) => deniedBy(from.pod, pod, targetPort, world)).find(Boolean);
+  // A pod can always reach itself.
+  const member = backends.find((pod) => pod === from.pod) ?? (denial === undefined ? backends[0] : undefined);
+  if (member === undefined) return `${denial} does not let ${from.name} connect`;
+  const direct = { host: member.status.podIP ?? '', port: targetPort };
+  return clusterIP === undefined || hasUnready || denial !== undefined
+    ? { address: direct, direct, target: `${member.metadata.name} port ${targetPort}, behind Service ${service}` }
+    : { address: { host: clusterIP, port }, direct, target: `Service ${service} port ${port}` };
+}
+
+/** The connections that NetworkPolicies deny to real clients. A member cannot try those. */
+function denials(route: Route, clients: readonly ClientPod[], world: World): readonly ProbeStep[] {
+  const { service, port, targetPort, backends } = route;
+  const failed = { step: 'connect', outcome: 'failed', target: `Service ${service} port ${port}` } as const;
+  const denied = clients.flatMap(({ pod }): readonly ProbeStep[] => {
+    const by = backends.map((backend) => deniedBy(pod, backend, targetPort, world));
+    if (!by.every(Boolean)) return [];
+    return [{ ...failed, pod: pod.metadata.name ?? '', message: `${by[0]} denies the connection`, affects: 'all' }];
+  });
+  if (denied.length > 0) return denied.slice(0, 1);
+  const closed = backends.map((backend) => closedBy(backend, targetPort, world));
+  if (!closed.every(Boolean)) return [];
+  const message = `${closed[0]} admits no client to port ${targetPort}`;
+  return [{ ...failed, pod: backends[0]?.metadata.name ?? '', message, affects: 'some' }];
+}
+
+async function connect(prober: Prober, route: Route, path: Path, plan: ClientPlan): Promise<Result> {
+  const once = async (address: Address): Promise<Result> => {
+    const result = await knock(prober, address);
+    const mayGreet = result.outcome === 'not-tried' && !prober.driver.needsHandshake;
+    return mayGreet ? connectResult(await greet(prober, address)) : result;
+  };
+  const first = await once(path.address);
+  if (first.outcome !== 'failed') return first;
+  // The endpoints may have been changing.
+  await plan.pause();
+  const second = await once(path.address);
+  const mayBeHairpin = path.address !== path.direct && route.backends.includes(prober.from.pod);
+  if (second.outcome !== 'failed' || !mayBeHairpin || !/time|deadline|\(110\)/.test(second.message ?? ''))
+    return second;
+  return (await once(path.direct)).outcome === 'passed'
+    ? notTried(
+        `${prober.from.name} reaches itself, but not through the Service, as in clusters without hairpin traffic`,
+      )
+    : second;
+}
+
+function loginResult(verdict: Verdict, login: Login): Result {
+  if (verdict.kind === 'served') return { outcome: 'passed' };
+  if (verdict.kind === 'unknown') return notTried(verdict.message);
+  const hint = verdict.kind === 'rejected' && /\s$/.test(login.password) ? ' (its value ends in white space)' : '';
+  return { outcome: 'failed', message: verdict.message + hint };
+}
+
+/** Without an account, only an error that comes before authentication is a failure. */
+async function withoutAccount(prober: Prober, address: Address): Promise<Result> {
+  const verdict = await greet(prober, address);
+  if (verdict.kind === 'served') return { outcome: 'passed' };
+  if (verdict.kind === 'rejected') return notTried('no password that clients use was found');
+  return verdict.kind === 'unknown' ? notTried(verdict.message) : { outcome: 'failed', message: verdict.message };
+}
+
+export async function tryAsClient(prober: Prober, plan: ClientPlan, world: World): Promise<readonly ProbeStep[]> {
+  const { from, driver } = prober;
+  const steps: ProbeStep[] = [];
+  const add = (step: ProbeStep['step'], target: string, result: Result, more: Partial<ProbeStep> = {}): boolean =>
+    steps.push({ step, pod: from.name, target, ...result, affects: 'all', ...more }) > 0 && result.outcome !== 'failed';
+  // Each password is sent once.
+  const tried = new Set<string>();
+  let own: readonly Login[] | undefined = plan.logins;
+
+  async function logInAt({ address, target }: Path, login: Login, client?: ClientPod): Promise<void> {
+    const key = JSON.stringify([login.user, login.password]);
+    if (tried.has(key) || tried.size >= MAX_LOGINS) return;
+    tried.add(key);
+    const verdict = plan.excuse(login, client !== undefined) ?? (await logIn(prober, { ...address, ...login }));
+    const isDoubtful = client === undefined && verdict.kind !== 'served' && driver.mayBeUnused?.test(verdict.message);
+    const othersWork = steps.some(({ step, outcome }) => step === 'login' && outcome === 'passed');
+    const whose = client === undefined ? '' : ` like pod ${client.pod.metadata.name}`;
+    add('login', `${target} as ${login.user || 'the default user'}${whose}`, loginResult(verdict, login), {
+      ...(login.secret !== undefined && { secret: login.secret }),
+      affects: isDoubtful || (client === undefined && othersWork) ? 'some' : 'all',
+    });
+  }
+
+  for (const route of plan.routes) {
+    const name = `Service ${route.service}`;
+    if (route.backends.length === 0) {
+      add('connect', name, notTried('it has no Ready member'));
+      continue;
+    }
+    const clients = plan.clients.filter(({ service }) => service === route.service);
+    if (!add('resolve', name, plan.resolved(route.host))) continue;
+    steps.push(...denials(route, clients, world));
+    const found = pathOf(route, prober, world);
+    if (typeof found === 'string') {
+      add('connect', name, notTried(found));
+      continue;
+    }
+    const connected = await connect(prober, route, found, plan);
+    if (!add('connect', found.target, connected)) continue;
+    const path = connected.outcome === 'passed' ? found : { ...found, address: found.direct };
+    for (const client of clients) if (client.login !== undefined) await logInAt(path, client.login, client);
+    for (const login of own ?? []) await logInAt(path, login);
+    const hasResult = steps.some(({ step, outcome }) => step === 'login' && outcome !== 'not-tried');
+    if (own !== undefined && !hasResult) add('login', path.target, await withoutAccount(prober, path.address));
+    own = undefined;
+  }
+  return steps;
+}

@@ -1,0 +1,166 @@
+// Puts one cause first: the first step of a probe that fails, or else the errors behind the first symptom.
+import { parseTime } from '../../../base/time.ts';
+import { logsOf } from '../../base/commands.ts';
+import { isOwnedBy } from '../../base/facts/owner.ts';
+import { isReady, unreadyFor } from '../../base/facts/pod-facts.ts';
+import { bySeverity, type Chain, type Finding, fix, isUnsolved, type Severity } from '../../base/finding.ts';
+import { bounded } from '../../base/quote.ts';
+import { reason } from '../../base/reason.ts';
+import type { Subject } from '../../base/subject.ts';
+import { counted, listed, plural } from '../../base/text.ts';
+import type { ErrorGroup, ProbeStep, Triage } from '../../base/triage.ts';
+import type { World } from '../../base/world.ts';
+import { changesBefore } from './changes.ts';
+import { errorsOf, type RankedGroup } from './errors.ts';
+import { STEP_ORDER, stepFinding } from './step-finding.ts';
+
+const MAX_QUOTED = 3;
+const MAX_LISTED = 8;
+const MAX_MESSAGE_LENGTH = 600;
+
+/** The causes that say what is wrong with a server, but not why. */
+const SYMPTOMS: ReadonlySet<string> = new Set([
+  ...['crash-loop', 'init-container', 'liveness-kills', 'startup-kills', 'readiness-fails', 'not-ready'],
+  ...['recent-restarts', 'peers-unnamed', 'no-leader', 'no-failover', 'data-unhealthy', 'member-unhealthy'],
+  ...['member-lags', 'member-silent'],
+]);
+
+const isTrouble = (finding: Finding): boolean => isUnsolved(finding) || finding.severity === 'warning';
+
+const masked = (text: string, world: World): string => bounded(world.quoteInline(text), MAX_MESSAGE_LENGTH);
+
+const maskedStep = ({ affects, ...step }: ProbeStep, world: World): ProbeStep => ({
+  ...step,
+  target: masked(step.target, world),
+  ...(step.message !== undefined && { message: masked(step.message, world) }),
+  ...(step.outcome === 'failed' && affects && { affects }),
+});
+
+const maskedGroup = ({ pods, level, message, count, first, last }: ErrorGroup, world: World) => ({
+  pods,
+  level: masked(level, world),
+  message: masked(message, world),
+  count,
+  first,
+  last,
+});
+
+function errorsFinding(groups: readonly RankedGroup[], severity: Severity, triage: Triage, world: World): Finding {
+  const errors = groups.slice(0, MAX_QUOTED).map((group) => maskedGroup(group, world));
+  const pods = [...new Set(errors.flatMap((each) => each.pods))];
+  const says = reason('ErrorsLogged', { pods, errors }, (p) => {
+    const quotes = p.errors.map(
+      ({ level, message, count }) => `${level} "${message}"${count > 1 ? ` (${counted(count, 'time')})` : ''}`,
+    );
+    return `${listed(p.pods)} ${plural(p.pods, 'reports', 'report')} ${quotes.map((each) => each.trim()).join('; ')}`;
+  });
+  const log = triage.logs.find(({ pod }) => pod === pods[0]);
+  return {
+    cause: 'errors-logged',
+    severity,
+    subject: { kind: 'StatefulSet', namespace: triage.namespace, name: triage.set },
+    reason: says.reason,
+    params: says.params,
+    says: says.message,
+    ways: log && !log.hasEnded ? [fix('read the log', logsOf(triage.namespace, log.pod, log.container))] : [],
+    because: [],
+  };
+}
+
+function isAbout({ kind, name }: Subject, triage: Triage, world: World): boolean {
+  const [set, pod] = [world.statefulSet(triage.namespace, triage.set), world.pod(triage.namespace, name)];
+  return kind === 'StatefulSet' ? name === triage.set : kind === 'Pod' && !!set && !!pod && isOwnedBy(pod, set);
+}
+
+/** Quotes the errors below the first symptom in a chain. Undefined if it has no symptom, or there are no errors. */
+function withErrors(finding: Finding, triage: Triage, world: World): Finding | undefined {
+  const [next, ...rest] = finding.because;
+  if (next !== undefined) {
+    const deeper = withErrors(next, triage, world);
+    return deeper && { ...finding, because: [deeper, ...rest] };
+  }
+  if (!SYMPTOMS.has(finding.cause) || !isAbout(finding.subject, triage, world)) return undefined;
+  const pod = finding.subject.kind === 'Pod' ? finding.subject.name : undefined;
+  const groups = errorsOf(triage, world, pod).filter(({ isCurrent, rank }) => isCurrent || rank !== 'warning');
+  if (groups.length === 0) return undefined;
+  // The usual message guesses that the leader is in another StatefulSet.
+  const says = finding.reason === 'NoLeader' ? 'there is no leader' : finding.says;
+  return { ...finding, says, because: [errorsFinding(groups, finding.severity, triage, world)] };
+}
+
+/** The finding about the first step that fails. `worst` is the severity of what else is wrong. */
+function firstFailure(triage: Triage, worst: Severity | undefined, world: World): Finding | undefined {
+  const severityOf = ({ affects }: ProbeStep): Severity | undefined =>
+    affects === 'all' ? 'blocks' : affects === 'some' ? (worst === 'blocks' ? worst : 'warning') : worst;
+  const failed = triage.steps
+    .flatMap((step) => {
+      const severity = step.outcome === 'failed' ? severityOf(step) : undefined;
+      return severity === undefined ? [] : [{ step: maskedStep(step, world), severity }];
+    })
+    .toSorted(
+      (a, b) =>
+        Number(b.step.affects === 'all') - Number(a.step.affects === 'all') ||
+        STEP_ORDER.indexOf(a.step.step) - STEP_ORDER.indexOf(b.step.step),
+    );
+  const [first] = failed;
+  const same = failed.map(({ step }) => step).filter(({ step }) => step === first?.step.step);
+  return first && stepFinding(same, first.severity, triage);
+}
+
+const hasSymptom = (finding: Finding): boolean => SYMPTOMS.has(finding.cause) || finding.because.some(hasSymptom);
+
+function concluded(findings: readonly Finding[], triage: Triage, world: World): readonly Finding[] {
+  const own = findings.filter((finding) => isTrouble(finding) && isAbout(finding.subject, triage, world));
+  const [symptom] = own.filter(hasSymptom);
+  const failure = firstFailure(triage, symptom?.severity, world);
+  const [explained] = own.flatMap((finding) => {
+    const found = withErrors(finding, triage, world);
+    return found === undefined ? [] : [{ finding, found }];
+  });
+  const rest = findings.map((finding) => (finding === explained?.finding ? explained.found : finding));
+  const alarming = explained ? [] : errorsOf(triage, world).filter(({ isAlarming }) => isAlarming);
+  const errors = alarming.length === 0 ? [] : [errorsFinding(alarming, 'warning', triage, world)];
+  // A rule that knows the error has a fix for it, so it comes before the quote.
+  const known = rest.filter(({ cause }) => cause === 'clients-affected' || cause === 'service-broken');
+  const unfinished = rest.filter((finding) => finding.reason === 'OperationUnfinished');
+  const ordered = [
+    ...unfinished,
+    ...(failure ? [failure] : []),
+    ...known.filter(({ severity }) => severity === 'warning'),
+    ...errors,
+    ...rest,
+  ];
+  return [...new Set(ordered)].sort(bySeverity);
+}
+
+/** Adds what the probes and logs show to the findings, and orders them. */
+export const withCauseFirst = (findings: readonly Finding[], world: World): readonly Finding[] =>
+  (world.observed.triage ?? []).reduce((all, triage) => concluded(all, triage, world), findings);
+
+/** The probes, errors and changes, as the result of `why` shows them. Changes are shown only if there is trouble. */
+export function triageOf(findings: readonly Finding[], world: World): Pick<Chain, 'probes' | 'errors' | 'changes'> {
+  const { triage = [] } = world.observed;
+  if (triage.length === 0) return {};
+  const troubled = triage.filter((each) =>
+    findings.some((finding) => isTrouble(finding) && isAbout(finding.subject, each, world)),
+  );
+  const errors = triage.flatMap((each) =>
+    errorsOf(each, world)
+      .filter(({ rank }) => rank !== 'warning' || troubled.includes(each))
+      .slice(0, MAX_LISTED),
+  );
+  const unready = world.observed.pods.filter(
+    (pod) => !isReady(pod) && troubled.some((each) => each.logs.some((log) => log.pod === pod.metadata.name)),
+  );
+  const onset = Math.min(
+    world.now,
+    ...errors.map(({ first }) => parseTime(first)),
+    ...unready.map((pod) => world.now - (unreadyFor(pod, world) || 0)),
+  );
+  const changes = new Map(troubled.flatMap((each) => each.changes).map((change) => [JSON.stringify(change), change]));
+  return {
+    probes: triage.flatMap(({ steps }) => steps.map((step) => maskedStep(step, world))),
+    errors: errors.map((group) => maskedGroup(group, world)),
+    changes: changesBefore([...changes.values()], onset),
+  };
+}
