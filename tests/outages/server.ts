@@ -57,7 +57,7 @@ export const withoutFiles = (db: Database, port: number) =>
 export const down: Provocation = ['MemberStateUnknown', (db) => sh(db, 'kill -9 $(cat /data/pid)')];
 
 /** A key and a self-signed certificate that was issued 90 days ago. */
-function certificate(daysLeft: number): string {
+export function certificate(daysLeft: number): string {
   const cwd = mkdtempSync(join(tmpdir(), 'perdure-certificate-'));
   const date = (days: number) => new Date(Date.now() + days * 86_400_000).toISOString().replace(/[-:T]|\.\d+/g, '');
   const openssl = (args: string) => execFileSync('openssl', args.split(' '), { cwd, stdio: 'pipe' });

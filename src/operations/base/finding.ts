@@ -80,7 +80,7 @@ export interface Chain {
   readonly data?: SetDataFacts;
   /** The steps of a client's attempt and of the members' probes, if a database was examined. */
   readonly probes?: readonly ProbeStep[];
-  /** The errors that the databases have logged lately, the gravest first. */
+  /** The errors that the databases have logged lately, the most telling first. */
   readonly errors?: readonly ErrorGroup[];
   /** What changed shortly before a database's trouble began, the latest first. */
   readonly changes?: readonly RecentChange[];

@@ -13,7 +13,7 @@ export interface ProbeStep {
   readonly target: string;
   /** The error, or why the step was not tried. */
   readonly message?: string;
-  /** The Secret that holds the password of a login. */
+  /** The Secret that holds a password which was rejected. */
   readonly secret?: string;
   /**
    * Whom a failure affects:

@@ -1,6 +1,6 @@
 // How a database labels the lines of its log. `why` quotes errors by these labels, whatever their text.
 
-/** `fatal` ends the server, `severe` a session or a task of the server, and `error` one request. */
+/** `fatal` ends the server, `severe` a session or a task of the server, and `error` one request, whose details may hold data. */
 export type Rank = 'fatal' | 'severe' | 'error' | 'warning' | 'info';
 
 export interface LogEntry {

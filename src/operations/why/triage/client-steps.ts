@@ -85,18 +85,20 @@ function loginResult(verdict: Verdict, login: Login): Result {
 }
 
 /** Without an account, only an error that comes before authentication is a failure. */
-async function withoutAccount(prober: Prober, address: Address): Promise<Result> {
+async function withoutAccount(prober: Prober, address: Address): Promise<Result & Pick<ProbeStep, 'affects'>> {
   const verdict = await greet(prober, address);
   if (verdict.kind === 'served') return { outcome: 'passed' };
-  if (verdict.kind === 'rejected') return notTried('no password that clients use was found');
-  return verdict.kind === 'unknown' ? notTried(verdict.message) : { outcome: 'failed', message: verdict.message };
+  if (verdict.kind === 'rejected') return notTried('no password that clients use could be tried');
+  if (verdict.kind === 'unknown') return notTried(verdict.message);
+  const affects = prober.driver.mayBeUnused?.test(verdict.message) ? 'some' : 'all';
+  return { outcome: 'failed', message: verdict.message, affects };
 }
 
 export async function tryAsClient(prober: Prober, plan: ClientPlan, world: World): Promise<readonly ProbeStep[]> {
   const { from, driver } = prober;
   const steps: ProbeStep[] = [];
   const add = (step: ProbeStep['step'], target: string, result: Result, more: Partial<ProbeStep> = {}): boolean =>
-    steps.push({ step, pod: from.name, target, ...result, affects: 'all', ...more }) > 0 && result.outcome !== 'failed';
+    steps.push({ step, pod: from.name, target, affects: 'all', ...result, ...more }) > 0 && result.outcome !== 'failed';
   // Each password is sent once.
   const tried = new Set<string>();
   let own: readonly Login[] | undefined = plan.logins;
@@ -106,12 +108,13 @@ export async function tryAsClient(prober: Prober, plan: ClientPlan, world: World
     if (tried.has(key) || tried.size >= MAX_LOGINS) return;
     tried.add(key);
     const verdict = plan.excuse(login, client !== undefined) ?? (await logIn(prober, { ...address, ...login }));
-    const isDoubtful = client === undefined && verdict.kind !== 'served' && driver.mayBeUnused?.test(verdict.message);
+    const mayBeUnused = verdict.kind !== 'served' && driver.mayBeUnused?.test(verdict.message);
+    const blamesPassword = verdict.kind === 'rejected' && !mayBeUnused;
     const othersWork = steps.some(({ step, outcome }) => step === 'login' && outcome === 'passed');
     const whose = client === undefined ? '' : ` like pod ${client.pod.metadata.name}`;
     add('login', `${target} as ${login.user || 'the default user'}${whose}`, loginResult(verdict, login), {
-      ...(login.secret !== undefined && { secret: login.secret }),
-      affects: isDoubtful || (client === undefined && othersWork) ? 'some' : 'all',
+      ...(blamesPassword && login.secret !== undefined && { secret: login.secret }),
+      affects: client === undefined && (mayBeUnused || othersWork) ? 'some' : 'all',
     });
   }
 

@@ -25,6 +25,8 @@ const SYMPTOMS: ReadonlySet<string> = new Set([
   ...['member-lags', 'member-silent'],
 ]);
 
+const KNOWN: ReadonlySet<string> = new Set(['clients-affected', 'service-broken']);
+
 const isTrouble = (finding: Finding): boolean => isUnsolved(finding) || finding.severity === 'warning';
 
 const masked = (text: string, world: World): string => bounded(world.quoteInline(text), MAX_MESSAGE_LENGTH);
@@ -47,7 +49,7 @@ const maskedGroup = ({ pods, level, message, count, first, last }: ErrorGroup, w
 
 function errorsFinding(groups: readonly RankedGroup[], severity: Severity, triage: Triage, world: World): Finding {
   const errors = groups.slice(0, MAX_QUOTED).map((group) => maskedGroup(group, world));
-  const pods = [...new Set(errors.flatMap((each) => each.pods))];
+  const pods = [...new Set(errors.flatMap((each) => each.pods))].sort();
   const says = reason('ErrorsLogged', { pods, errors }, (p) => {
     const quotes = p.errors.map(
       ({ level, message, count }) => `${level} "${message}"${count > 1 ? ` (${counted(count, 'time')})` : ''}`,
@@ -109,25 +111,38 @@ function firstFailure(triage: Triage, worst: Severity | undefined, world: World)
 
 const hasSymptom = (finding: Finding): boolean => SYMPTOMS.has(finding.cause) || finding.because.some(hasSymptom);
 
+/** A step that timed out does not say why, so the errors that it does not already quote go below it. */
+function withOtherErrors(failure: Finding, triage: Triage, world: World): Finding {
+  const quoted = String(failure.params.error);
+  const others = errorsOf(triage, world).filter(
+    ({ isCurrent, message }) => isCurrent && !quoted.includes(masked(message.split(' | ')[0]!, world)),
+  );
+  return others.length === 0
+    ? failure
+    : { ...failure, because: [errorsFinding(others, failure.severity, triage, world)] };
+}
+
+const isAboutPod = (finding: Finding): boolean => finding.subject.kind === 'Pod' || finding.because.some(isAboutPod);
+
 function concluded(findings: readonly Finding[], triage: Triage, world: World): readonly Finding[] {
   const own = findings.filter((finding) => isTrouble(finding) && isAbout(finding.subject, triage, world));
-  const [symptom] = own.filter(hasSymptom);
-  const failure = firstFailure(triage, symptom?.severity, world);
-  const [explained] = own.flatMap((finding) => {
-    const found = withErrors(finding, triage, world);
-    return found === undefined ? [] : [{ finding, found }];
-  });
+  const failure = firstFailure(triage, own.find(hasSymptom)?.severity, world);
+  // Errors are quoted once for the whole database, and once more for a pod that is down.
+  const [explained] = own
+    .filter((finding) => failure === undefined || isAboutPod(finding))
+    .flatMap((finding) => {
+      const found = withErrors(finding, triage, world);
+      return found === undefined ? [] : [{ finding, found }];
+    });
   const rest = findings.map((finding) => (finding === explained?.finding ? explained.found : finding));
-  const alarming = explained ? [] : errorsOf(triage, world).filter(({ isAlarming }) => isAlarming);
-  const errors = alarming.length === 0 ? [] : [errorsFinding(alarming, 'warning', triage, world)];
-  // A rule that knows the error has a fix for it, so it comes before the quote.
-  const known = rest.filter(({ cause }) => cause === 'clients-affected' || cause === 'service-broken');
-  const unfinished = rest.filter((finding) => finding.reason === 'OperationUnfinished');
+  const alarming = failure || explained ? [] : errorsOf(triage, world).filter(({ isAlarming }) => isAlarming);
   const ordered = [
-    ...unfinished,
-    ...(failure ? [failure] : []),
-    ...known.filter(({ severity }) => severity === 'warning'),
-    ...errors,
+    ...rest.filter((finding) => finding.reason === 'OperationUnfinished'),
+    ...(failure === undefined ? [] : [withOtherErrors(failure, triage, world)]),
+    // A rule that knows the trouble has a fix for it, so it comes before the quote.
+    ...rest.filter(({ cause, severity }) => severity === 'warning' && KNOWN.has(cause)),
+    ...(explained === undefined || isUnsolved(explained.found) ? [] : [explained.found]),
+    ...(alarming.length === 0 ? [] : [errorsFinding(alarming, 'warning', triage, world)]),
     ...rest,
   ];
   return [...new Set(ordered)].sort(bySeverity);

@@ -8,7 +8,8 @@ import { PROBE_USER } from '../../databases/client-driver.ts';
 import { managedBy } from '../../databases/day-two.ts';
 import { COMMON_FORMAT, type LogEntry, type LogFormat, type Rank } from '../../databases/log-format.ts';
 
-const RANKS: readonly Rank[] = ['fatal', 'severe', 'error', 'warning'];
+/** An error that is older than this was probably there before the log's window began. */
+const NEW_MS = 480_000;
 /** An error has stopped if it has not been logged for this long, nor for twice its usual interval. */
 const QUIET_MS = 120_000;
 const MIN_REPEATS = 3;
@@ -31,6 +32,8 @@ interface Entry extends LogEntry {
 
 export interface RankedGroup extends ErrorGroup {
   readonly rank: Rank;
+  readonly firstMs: number;
+  readonly lastMs: number;
   /** It still occurs, or it is from a run that has ended. */
   readonly isCurrent: boolean;
   /** It is a problem even if nothing else is wrong. */
@@ -105,16 +108,15 @@ function groupOf(found: readonly { pod: string; hasEnded: boolean; entry: Entry 
     count: sorted.length,
     first: rfc3339(first.at),
     last: rfc3339(last.at),
+    firstMs: first.at,
+    lastMs: last.at,
     rank: last.rank,
     isCurrent: isRecent || sorted.some(({ hasEnded }) => hasEnded),
     isAlarming: isRecent && last.rank !== 'warning' && since >= needed,
   } satisfies RankedGroup;
 }
 
-/**
- * The errors of a database, or of one of its pods. Current ones come first, then the gravest, then the earliest, which
- * is more often the cause than the result. What a Ready member logged while it started is left out.
- */
+/** The errors of a database, or of one of its pods, without what a Ready member logged while it started. */
 export function errorsOf(triage: Triage, world: World, only?: string): readonly RankedGroup[] {
   const format = managedBy(triage.profile)?.diagnosis?.log;
   const readyAt = (pod: Pod): number =>
@@ -141,14 +143,30 @@ export function errorsOf(triage: Triage, world: World, only?: string): readonly 
   const counted = triage.counted
     .filter((group) => only === undefined || group.pods.includes(only))
     .map(
-      (group): RankedGroup => ({ ...group, rank: 'error', isCurrent: true, isAlarming: group.count >= MIN_REPEATS }),
+      (group): RankedGroup => ({
+        ...group,
+        rank: 'error',
+        firstMs: world.now,
+        lastMs: world.now,
+        isCurrent: true,
+        isAlarming: group.count >= MIN_REPEATS,
+      }),
     );
   return [...[...groups.values()].map((found) => groupOf(found, settledAt, world)), ...counted].toSorted(
-    (a, b) =>
-      Number(b.isCurrent) - Number(a.isCurrent) ||
-      RANKS.indexOf(a.rank) - RANKS.indexOf(b.rank) ||
-      a.first.localeCompare(b.first),
+    byRelevance(world),
   );
+}
+
+/**
+ * Current errors come first, and among them the fatal ones, then the new ones. The earliest error is more often the
+ * cause than the result. Warnings come last, the most frequent and then the latest first.
+ */
+function byRelevance(world: World): (a: RankedGroup, b: RankedGroup) => number {
+  const classOf = ({ isCurrent, rank, first }: RankedGroup): number =>
+    (isCurrent ? 0 : 4) + (rank === 'fatal' ? 0 : rank === 'warning' ? 3 : world.since(first) < NEW_MS ? 1 : 2);
+  return (a, b) =>
+    classOf(a) - classOf(b) ||
+    (a.rank === 'warning' ? b.count - a.count || b.lastMs - a.lastMs : a.firstMs - b.firstMs);
 }
 
 function append<T>(lists: Map<string, T[]>, key: string, items: readonly T[]): void {

@@ -72,7 +72,10 @@ export async function probeMember(
       affects: mayLead ? 'all' : 'some',
     }),
   );
-  const answer = names.map(resultOf).find(({ outcome }) => outcome === 'passed') ?? resultOf(`name:${KNOWN_NAME}`);
+  const isOnLoopback = member.pod.status.podIP?.startsWith('127.');
+  const answer =
+    names.map(resultOf).find(({ outcome }) => outcome === 'passed') ??
+    (isOnLoopback ? notTried('a cluster in loopback mode may have no DNS') : resultOf(`name:${KNOWN_NAME}`));
   // A database that connects to nothing needs no DNS, and its clients may still have it.
   const denial = answer.outcome === 'failed' ? deniedDns(world.observed.networkPolicies, endpointOf(member.pod)) : null;
   const dns: ProbeStep = {
@@ -85,7 +88,6 @@ export async function probeMember(
   };
   return {
     steps: [...volumes, dns],
-    resolved: (host) =>
-      answer.outcome === 'failed' ? notTried(`DNS does not work in ${pod}`) : resultOf(`name:${host}`),
+    resolved: (host) => (answer.outcome === 'passed' ? resultOf(`name:${host}`) : notTried(`${pod} has no DNS`)),
   };
 }

@@ -113,7 +113,10 @@ export async function probe(
       },
       world,
     ),
-    ...(isTroubled ? members : []).map((member) => tryPeers(target, { ...prober, from: member }, world)),
+    // A follower's connection to its leader is the one that matters most.
+    ...(isTroubled ? members.toSorted((a, b) => score(a) - score(b)) : []).map((member) =>
+      tryPeers(target, { ...prober, from: member }, world),
+    ),
   ]);
   // The counts are read last, so that they do not include the logins above.
   const { errorCounts } = driver;

@@ -61,8 +61,8 @@ export async function watchErrorCounts(
   await pause(context, WATCH_MS);
   return [...(await read())].flatMap(([name, total]): readonly ErrorGroup[] => {
     const count = total - (before.get(name) ?? 0);
-    const message = `clients get the error ${name} (${total} in all)`;
+    const message = `error replies with the code ${name}, ${total} in all`;
     const last = rfc3339(context.clock.now());
-    return count > 0 ? [{ pods: [member.name], level: 'reply', message, count, first, last }] : [];
+    return count > 0 ? [{ pods: [member.name], level: '', message, count, first, last }] : [];
   });
 }

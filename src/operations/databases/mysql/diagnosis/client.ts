@@ -25,7 +25,7 @@ export const clientFor = (flavor: Flavor): ClientDriver => ({
   restrictions: shell([...loginTo(flavor), 'sql -e "$1"'], `${LOCKABLE[flavor]}; ${RESTRICTIONS}`),
   errors: {
     inconclusive: /ERROR (2026|2059|2061|3159)\b/,
-    rejected: /\b(1045|1130|1698)\b.*(Access denied|not allowed to connect)/,
+    rejected: /\b(1045|1698)\b.*Access denied/,
     server: /ERROR [134]\d{3}\b|ERROR 2002 .*\b1\d{3} - /,
   },
   mayBeUnused: /ERROR (1044|1049)\b|not allowed to connect/,

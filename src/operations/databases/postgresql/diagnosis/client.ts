@@ -8,6 +8,8 @@ export PGHOST="$to_host" PGPORT="$to_port" PGUSER="\${to_user:-postgres}" PGPASS
 export PGDATABASE="\${to_database:-postgres}" PGAPPNAME=perdure PGCONNECT_TIMEOUT=5 PGSSLMODE=prefer
 report bounded psql -XAtqw -c 'select 1'`;
 
+const PREAMBLE = /^(psql: error: )?connection to server at .*? failed: /gm;
+
 /** PostgreSQL itself locks no account, but these extensions do, and so can a directory. */
 const RESTRICTIONS = `select 'lockable *' where current_setting('shared_preload_libraries') ~ 'credcheck|password_?policy|auth_mon|pg_tle'
 or exists (select from pg_hba_file_rules where auth_method in ('ldap', 'pam', 'radius', 'bsd'))`;
@@ -17,7 +19,7 @@ export const postgresqlClient: ClientDriver = {
   schemes: /^(jdbc:)?postgres(ql)?(\+\w+)?$/,
   conventions: postgresqlAccounts.conventions,
   databases: ['POSTGRES_DB', 'POSTGRES_DATABASE', 'POSTGRESQL_DATABASE'],
-  attempt: (...args) => attemptWith([ATTEMPT], ...args),
+  attempt: async (...args) => (await attemptWith([ATTEMPT], ...args))?.replace(PREAMBLE, '') ?? null,
   restrictions: psql(RESTRICTIONS),
   errors: {
     inconclusive:

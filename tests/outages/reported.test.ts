@@ -1,0 +1,94 @@
+// Reproduces reported outages on one cluster, and asks `perdure why` once about each. See README.md.
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { NAMESPACES, STORAGE_CLASSES } from '../../src/client/resources.ts';
+import { PLAIN, printChain } from '../../src/operations/why/index.ts';
+import { type Cluster, imagesFile, kubectl, startCluster } from '../rig/cluster.ts';
+import { connect } from '../rig/database.ts';
+import { mariadbImage } from '../rig/databases/mysql.ts';
+import { until } from '../rig/waiting.ts';
+import { etcd } from '../troubles/databases/etcd.ts';
+import { patroni, postgresql } from '../troubles/databases/postgresql.ts';
+import { REDIS_RELEASE } from '../troubles/databases/redis.ts';
+import { storageClassOf } from '../troubles/manifests.ts';
+import { Stage } from '../troubles/stage.ts';
+import { ETCD_OUTAGES } from './reported/etcd.ts';
+import { APP, changePassword, client, MARIADB, MARIADB_OUTAGES, startWith } from './reported/mariadb.ts';
+import { HEALTHY, METHOD_OUTAGES } from './reported/method.ts';
+import { POSTGRESQL_OUTAGES } from './reported/postgresql.ts';
+import { REDIS_OUTAGES } from './reported/redis.ts';
+import { PASSWORD, Scene } from './reported/scene.ts';
+
+const SELECTED = new RegExp(process.env.PERDURE_OUTAGES ?? '');
+const OUTAGES = { ...POSTGRESQL_OUTAGES, ...REDIS_OUTAGES, ...MARIADB_OUTAGES, ...ETCD_OUTAGES, ...METHOD_OUTAGES };
+const images = [postgresql, patroni, REDIS_RELEASE, etcd].flatMap((each) => each.install()).concat(mariadbImage());
+
+const chainOf = (finding): string => (finding ? [finding.says, ...finding.because.map(chainOf)].join(' ← ') : '');
+const test = (name: string, run: () => Promise<void>) => it.runIf(SELECTED.test(name))(name, run);
+
+async function ask(db: Scene | Stage) {
+  const chain = await db.why();
+  expect(JSON.stringify(chain)).not.toMatch(/(first|second|other)-password/);
+  const text = printChain(chain, { width: 120, paint: PLAIN, now: Date.now() });
+  console.log(`${expect.getState().currentTestName}\n  ${chain.state}: ${chainOf(chain.findings[0])}`);
+  return { ...chain, text, first: chainOf(chain.findings[0]) };
+}
+
+describe.skipIf(!kubectl || process.getuid() !== 0 || images.includes(null))('why', () => {
+  let cluster: Cluster;
+  let api;
+  let count = 0;
+  beforeAll(async () => {
+    cluster = await startCluster({ images: imagesFile('reported', images) });
+    api = await connect(cluster);
+    await api.create(STORAGE_CLASSES, storageClassOf(cluster, true));
+  });
+  afterAll(() => cluster?.remove());
+
+  function newScene(): Scene {
+    const namespace = `outage-${++count}`;
+    onTestFinished(() => api.delete(NAMESPACES, namespace));
+    return new Scene(cluster, api, namespace);
+  }
+
+  for (const [name, outage] of Object.entries(OUTAGES))
+    test(name, async () => {
+      const scene = newScene();
+      await outage.cause(scene);
+      const { state, first, text } = await ask(scene);
+      expect(first, text).toMatch(outage.says);
+      expect(state, text).not.toBe('fine');
+    });
+
+  for (const [name, load] of Object.entries(HEALTHY))
+    test(`healthy ${name}`, async () => {
+      const scene = newScene();
+      await load(scene);
+      const { headline, errors, text } = await ask(scene);
+      expect(headline, text).toMatch(/^nothing blocks it/);
+      expect(errors, text).toEqual([]);
+    });
+
+  test('an account that failed logins would lock', async () => {
+    const scene = newScene();
+    await scene.start({ ...MARIADB, start: startWith(APP, '--max-password-errors=1') });
+    await changePassword(scene);
+    const { probes, text } = await ask(scene);
+    expect(probes, text).toContainEqual(expect.objectContaining({ message: 'failed logins can lock the account' }));
+    expect(await scene.sh(client(`-uapp -p${PASSWORD}`))).toBe('4711');
+  });
+
+  test('Patroni without its RoleBinding', async () => {
+    const db = new Stage(cluster, api, patroni);
+    onTestFinished(() => db.remove());
+    await db.install();
+    const before = await ask(db);
+    expect(before.probes, before.text).toContainEqual(expect.objectContaining({ step: 'login', outcome: 'passed' }));
+    const { leader } = await db.cast();
+    await db.kube.ok(['delete', 'rolebinding', 'pg']);
+    await until('it is demoted', async () => /demoted self/i.test(await db.kube.ok(['logs', leader, '--tail=300'])));
+    const { first, changes, text } = await ask(db);
+    expect(first, text).toMatch(/Forbidden/i);
+    expect(first).not.toContain('spec.sets');
+    expect(changes).toContainEqual({ kind: 'ServiceAccount', name: 'pg', what: 'has no RoleBinding' });
+  });
+});

@@ -1,0 +1,61 @@
+// Troubles that each part of the method must find, and healthy databases in which it must find nothing.
+import { execFileSync } from 'node:child_process';
+import { PERSISTENT_VOLUMES } from '../../../src/client/resources.ts';
+import { etcdOf } from './etcd.ts';
+import { changePassword, client, MARIADB } from './mariadb.ts';
+import { POSTGRESQL, query, sql } from './postgresql.ts';
+import { cli, REDIS } from './redis.ts';
+import { fromSecret, type Outage, PASSWORD, type Scene } from './scene.ts';
+
+export const METHOD_OUTAGES: Record<string, Outage> = {
+  'a changed Secret': {
+    says: /^clients cannot log in .* Secret db: .*password authentication failed/,
+    cause: (scene) => scene.start(POSTGRESQL).then(() => changePassword(scene)),
+  },
+  'a name server that is down': {
+    says: /^cluster DNS does not work in db-0 and db-1/,
+    cause(scene) {
+      const dnsConfig = { nameservers: ['127.0.0.1'], searches: ['own.svc.cluster.local', 'svc.cluster.local'] };
+      return scene.start({ ...REDIS, replicas: 2, pod: { dnsPolicy: 'None', dnsConfig } });
+    },
+  },
+  'a read-only volume': {
+    says: /^db-0 cannot use claim data-db-0 at \/data: Read-only file system/,
+    async cause(scene) {
+      await scene.start(POSTGRESQL);
+      const { spec } = await scene.kube.json(['get', 'pvc', 'data-db-0']);
+      const { local, hostPath } = (await scene.api.get(PERSISTENT_VOLUMES, spec.volumeName)).spec;
+      // The volume is a loop device, on which ext4 acts as after an I/O error.
+      execFileSync('mount', ['-o', 'remount,abort', (local ?? hostPath).path]);
+    },
+  },
+  'a server that listens only on loopback': {
+    says: /^clients cannot connect to .*Connection refused/,
+    cause: (scene) => scene.start({ ...POSTGRESQL, start: POSTGRESQL.start.replace("-h '*'", '') }),
+  },
+};
+
+/** Each resolves while its load goes on. */
+export const HEALTHY: Record<string, (scene: Scene) => Promise<unknown>> = {
+  async PostgreSQL(scene) {
+    // This common probe makes the server log a FATAL error each time.
+    await scene.start({ ...POSTGRESQL, probe: 'pg_isready -h /tmp -U nobody' });
+    await sql(scene, 'create table t (n int primary key)');
+    await scene.sh('pgbench -h /tmp -U postgres -iq');
+    const load = `${query('insert into t values (1)')}; PGPASSWORD=${PASSWORD} pgbench -h db -U postgres -nc 3 -t 10`;
+    await scene.runApplication(load, /^tps/, { DATABASE_URL: `postgres://postgres:${PASSWORD}@db:5432/postgres` });
+  },
+  async Redis(scene) {
+    await scene.start({ ...REDIS, probe: 'redis-cli PING' });
+    const load = `${cli('EVALSHA 0 0')}; redis-benchmark -h db -a $REDIS_PASSWORD -q -c 5 -n 200 -t set`;
+    await scene.runApplication(load, /per second/, { REDIS_HOST: 'db', REDIS_PASSWORD: fromSecret('db') });
+  },
+  async MariaDB(scene) {
+    await scene.start({ ...MARIADB, probe: 'mariadb-admin --no-defaults -S /tmp/mysql.sock -uroot ping' });
+    await scene.runApplication(client(`-uapp -p${PASSWORD}`), /^4711/);
+  },
+  async etcd(scene) {
+    await scene.start(etcdOf(3));
+    await scene.runApplication('etcdctl --endpoints db:2379 put key 1', /^OK/);
+  },
+};
