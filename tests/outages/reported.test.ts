@@ -1,5 +1,6 @@
 // Reproduces reported outages on one cluster, and asks `perdure why` once about each. See README.md.
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import type { HttpClient } from '../../src/client/http.ts';
 import { NAMESPACES, STORAGE_CLASSES } from '../../src/client/resources.ts';
 import { PLAIN, printChain } from '../../src/operations/why/index.ts';
 import { type Cluster, imagesFile, kubectl, startCluster } from '../rig/cluster.ts';
@@ -35,7 +36,7 @@ async function ask(db: Scene | Stage) {
 
 describe.skipIf(!kubectl || process.getuid() !== 0 || images.includes(null))('why', () => {
   let cluster: Cluster;
-  let api;
+  let api: HttpClient;
   let count = 0;
   beforeAll(async () => {
     cluster = await startCluster({ images: imagesFile('reported', images) });
