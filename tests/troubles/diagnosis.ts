@@ -43,9 +43,10 @@ export async function isReleased(stage: Stage) {
       if (causes.length > 0 && !UNDER_WAY.includes(causes[1]))
         throw new Error(`the eviction of ${last} is refused: ${causes}`);
       const { problems, error } = await ask(stage, last);
-      // The matrix does restart pods repeatedly, and the trouble may have held a shrink part-way.
-      if (problems.some(({ reason }) => !['PodRecreatedRepeatedly', 'ClaimsSmallerThanTemplate'].includes(reason)))
-        throw error;
+      // The matrix does restart pods repeatedly, and the trouble may have held a shrink part-way. Its errors are
+      // reported for two more minutes.
+      const traces = ['PodRecreatedRepeatedly', 'ClaimsSmallerThanTemplate', 'ErrorsLogged'];
+      if (problems.some(({ reason }) => !traces.includes(reason))) throw error;
     },
     stage.subject.slow ? 240_000 : 100_000,
   );

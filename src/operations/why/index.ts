@@ -11,6 +11,7 @@ export {
 } from '../base/finding.ts';
 export { NOTHING_OBSERVED, type Objects, type Observed } from '../base/observed.ts';
 export { KIND_NAMES, parseSubject, type Subject, type SubjectKind, shortName } from '../base/subject.ts';
+export type { ErrorGroup, ProbeStep, RecentChange } from '../base/triage.ts';
 export { explain } from './explain.ts';
 export { inspect } from './inspect.ts';
 export { observe, observeAll } from './observe.ts';

@@ -55,7 +55,7 @@ describe('printChain', () => {
   it('shows notes separately', () => {
     const chain = explain(at('sts/web'), changed(sound(), { claims: [claim(3)] }), NOW);
     expect(print(chain)).toMatchInlineSnapshot(`
-      "StatefulSet shop/web: nothing blocks it, 3 of 3 pods ready
+      "StatefulSet shop/web: no blocker found, 3 of 3 pods ready, not tried as a client
 
       note: 1 claim is left over from a scale-down: data-web-3 (10Gi, 10d old)
         · Claims outlive their pods and their StatefulSet unless the retention
@@ -87,7 +87,7 @@ describe('printChain', () => {
   it('says when it found nothing, and what it could not read', () => {
     const chain = explain(at('sts/web'), { ...sound(), unseen: { nodes: 'forbidden' } }, NOW);
     expect(print(chain)).toMatchInlineSnapshot(`
-      "StatefulSet shop/web: no blocker found, 3 of 3 pods ready
+      "StatefulSet shop/web: no blocker found, 3 of 3 pods ready, not tried as a client
 
         No problems found.
 
@@ -118,7 +118,9 @@ describe('printChain', () => {
     expect(summary(waiting())).toBe(
       'sts/web: web-2 has not been Ready for 4m; web-3 is waiting to be created ← pod/web-2: container db has started but not been ready for 4m',
     );
-    expect(summary(explain(at('sts/web'), sound(), NOW))).toBe('sts/web: nothing blocks it, 3 of 3 pods ready');
+    expect(summary(explain(at('sts/web'), sound(), NOW))).toBe(
+      'sts/web: no blocker found, 3 of 3 pods ready, not tried as a client',
+    );
   });
 
   it('never breaks a word that has to be copied', () => {

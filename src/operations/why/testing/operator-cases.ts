@@ -56,6 +56,18 @@ export const OPERATOR_CASES: readonly Case[] = [
     says: 'DataPolicy shop/web has kept autoscaler from evicting web-2 for 15m (when last refused: it holds the only copy)',
   },
   {
+    name: 'a drain that was abandoned',
+    subject: at('node/n2'),
+    world: {
+      ...healthy(),
+      policies: [policy({ phase: 'Settled', heldEvictions: [{ ...HOLD, lastRefusedAt: ago(240) }] })],
+    },
+    path: ['drain-held'],
+    state: 'fine',
+    reason: 'DrainAbandoned',
+    says: 'DataPolicy shop/web kept autoscaler from evicting web-2 4m ago, and has recorded no attempt since',
+  },
+  {
     name: 'a drain while the operator is down',
     subject: at('node/n2'),
     world: { ...healthy(), policies: SETTLED, operatorLeases: [lease('perdure', 120)] },

@@ -56,6 +56,20 @@ function denials(route: Route, clients: readonly ClientPod[], world: World): rea
   return [{ ...failed, pod: backends[0]?.metadata.name ?? '', message, affects: 'some' }];
 }
 
+/** The failure of a client that names a Service which does not exist. */
+export const withoutService = (name: string, clients: readonly ClientPod[]): readonly ProbeStep[] =>
+  clients
+    .filter(({ service }) => service === name)
+    .slice(0, 1)
+    .map(({ pod: { metadata } }) => ({
+      step: 'resolve',
+      outcome: 'failed',
+      pod: metadata.name ?? '',
+      target: `Service ${name}`,
+      message: `pod ${metadata.name} names it, but it does not exist`,
+      affects: 'all',
+    }));
+
 async function connect(prober: Prober, route: Route, path: Path, plan: ClientPlan): Promise<Result> {
   const once = async (address: Address): Promise<Result> => {
     const result = await knock(prober, address);
@@ -101,13 +115,15 @@ export async function tryAsClient(prober: Prober, plan: ClientPlan, world: World
     steps.push({ step, pod: from.name, target, affects: 'all', ...result, ...more }) > 0 && result.outcome !== 'failed';
   // Each password is sent once.
   const tried = new Set<string>();
+  const silent = new Set<string>();
   let own: readonly Login[] | undefined = plan.logins;
 
   async function logInAt({ address, target }: Path, login: Login, client?: ClientPod): Promise<void> {
     const key = JSON.stringify([login.user, login.password]);
-    if (tried.has(key) || tried.size >= MAX_LOGINS) return;
+    if (silent.has(target) || tried.has(key) || tried.size >= MAX_LOGINS) return;
     tried.add(key);
     const verdict = plan.excuse(login, client !== undefined) ?? (await logIn(prober, { ...address, ...login }));
+    if (verdict.kind === 'unreachable') silent.add(target);
     const mayBeUnused = verdict.kind !== 'served' && driver.mayBeUnused?.test(verdict.message);
     const blamesPassword = verdict.kind === 'rejected' && !mayBeUnused;
     const othersWork = steps.some(({ step, outcome }) => step === 'login' && outcome === 'passed');

@@ -6,12 +6,14 @@ import { isReady, unreadyFor } from '../../base/facts/pod-facts.ts';
 import { bySeverity, type Chain, type Finding, fix, isUnsolved, type Severity } from '../../base/finding.ts';
 import { bounded } from '../../base/quote.ts';
 import { reason } from '../../base/reason.ts';
-import type { Subject } from '../../base/subject.ts';
+import { type Subject, subjectOf } from '../../base/subject.ts';
 import { counted, listed, plural } from '../../base/text.ts';
 import type { ErrorGroup, ProbeStep, Triage } from '../../base/triage.ts';
 import type { World } from '../../base/world.ts';
+import { managedBy } from '../../databases/day-two.ts';
 import { changesBefore } from './changes.ts';
 import { errorsOf, type RankedGroup } from './errors.ts';
+import { routesTo } from './routes.ts';
 import { STEP_ORDER, stepFinding } from './step-finding.ts';
 
 const MAX_QUOTED = 3;
@@ -38,7 +40,7 @@ const maskedStep = ({ affects, ...step }: ProbeStep, world: World): ProbeStep =>
   ...(step.outcome === 'failed' && affects && { affects }),
 });
 
-const maskedGroup = ({ pods, level, message, count, first, last }: ErrorGroup, world: World) => ({
+const maskedGroup = ({ pods, level, message, count, first, last }: ErrorGroup, world: World): ErrorGroup => ({
   pods,
   level: masked(level, world),
   message: masked(message, world),
@@ -48,7 +50,7 @@ const maskedGroup = ({ pods, level, message, count, first, last }: ErrorGroup, w
 });
 
 function errorsFinding(groups: readonly RankedGroup[], severity: Severity, triage: Triage, world: World): Finding {
-  const errors = groups.slice(0, MAX_QUOTED).map((group) => maskedGroup(group, world));
+  const errors = groups.slice(0, MAX_QUOTED).map((group) => ({ ...maskedGroup(group, world) }));
   const pods = [...new Set(errors.flatMap((each) => each.pods))].sort();
   const says = reason('ErrorsLogged', { pods, errors }, (p) => {
     const quotes = p.errors.map(
@@ -122,6 +124,19 @@ function withOtherErrors(failure: Finding, triage: Triage, world: World): Findin
     : { ...failure, because: [errorsFinding(others, failure.severity, triage, world)] };
 }
 
+/** Whether a Service is broken, and no other with a cluster IP leads to the database. */
+function isLastService({ cause }: Finding, triage: Triage, world: World): boolean {
+  const port = managedBy(triage.profile)?.diagnosis?.client?.port;
+  if (cause !== 'service-broken' || port === undefined) return false;
+  const members = world.observed.pods.filter((pod) => isAbout(subjectOf('Pod', pod), triage, world));
+  const isForClients = world.observed.services.some(
+    (service) => service.spec.ports?.some((each) => each.port === port) && service.spec.clusterIP !== 'None',
+  );
+  return isForClients && routesTo(members, port, world).every(({ clusterIP }) => clusterIP === undefined);
+}
+
+const blocking = (finding: Finding): Finding => ({ ...finding, severity: 'blocks' });
+
 const isAboutPod = (finding: Finding): boolean => finding.subject.kind === 'Pod' || finding.because.some(isAboutPod);
 
 function concluded(findings: readonly Finding[], triage: Triage, world: World): readonly Finding[] {
@@ -134,7 +149,10 @@ function concluded(findings: readonly Finding[], triage: Triage, world: World): 
       const found = withErrors(finding, triage, world);
       return found === undefined ? [] : [{ finding, found }];
     });
-  const rest = findings.map((finding) => (finding === explained?.finding ? explained.found : finding));
+  const rest = findings.map((finding) => {
+    if (finding === explained?.finding) return explained.found;
+    return own.includes(finding) && isLastService(finding, triage, world) ? blocking(finding) : finding;
+  });
   const alarming = failure || explained ? [] : errorsOf(triage, world).filter(({ isAlarming }) => isAlarming);
   const ordered = [
     ...rest.filter((finding) => finding.reason === 'OperationUnfinished'),

@@ -40,10 +40,14 @@ export interface RankedGroup extends ErrorGroup {
   readonly isAlarming: boolean;
 }
 
+/** Cuts at a space, because a part of a secret would not be masked. */
+const cut = (line: string): string =>
+  line.length <= MAX_LINE_LENGTH ? line : line.slice(0, line.lastIndexOf(' ', MAX_LINE_LENGTH));
+
 function entriesIn({ text, hasEnded }: TimedLog, format: LogFormat | undefined): readonly Entry[] {
   const entries: Entry[] = [];
   const lines = text.split('\n').flatMap((line) => {
-    const [, time, rest = ''] = /^(\S+) (.*\S)/.exec(line.slice(0, MAX_LINE_LENGTH)) ?? [];
+    const [, time, rest = ''] = /^(\S+) (.*\S)/.exec(cut(line)) ?? [];
     const at = parseTime(time);
     return Number.isNaN(at) ? [] : [{ at, line: rest }];
   });
@@ -94,7 +98,13 @@ function isFromProbes(times: readonly number[], log: TimedLog, pod: Pod): boolea
   );
 }
 
-function groupOf(found: readonly { pod: string; hasEnded: boolean; entry: Entry }[], settledAt: number, world: World) {
+interface Occurrence {
+  readonly pod: string;
+  readonly hasEnded: boolean;
+  readonly entry: Entry;
+}
+
+function groupOf(found: readonly Occurrence[], settledAt: number, world: World): RankedGroup {
   const sorted = found.toSorted((a, b) => a.entry.at - b.entry.at);
   const [first, last] = [sorted[0]!.entry, sorted.at(-1)!.entry];
   const interval = (last.at - first.at) / Math.max(1, sorted.length - 1);
@@ -113,7 +123,7 @@ function groupOf(found: readonly { pod: string; hasEnded: boolean; entry: Entry 
     rank: last.rank,
     isCurrent: isRecent || sorted.some(({ hasEnded }) => hasEnded),
     isAlarming: isRecent && last.rank !== 'warning' && since >= needed,
-  } satisfies RankedGroup;
+  };
 }
 
 /** The errors of a database, or of one of its pods, without what a Ready member logged while it started. */
@@ -123,7 +133,7 @@ export function errorsOf(triage: Triage, world: World, only?: string): readonly 
     isReady(pod) ? parseTime(conditionOf(pod, 'Ready')?.lastTransitionTime) || 0 : 0;
   const pods = triage.logs.flatMap(({ pod }) => world.pod(triage.namespace, pod) ?? []);
   const settledAt = Math.max(0, ...pods.map(readyAt)) + SETTLE_MS;
-  const groups = new Map<string, { pod: string; hasEnded: boolean; entry: Entry }[]>();
+  const groups = new Map<string, Occurrence[]>();
   for (const log of triage.logs) {
     const pod = world.pod(triage.namespace, log.pod);
     if (pod === undefined || (only !== undefined && log.pod !== only)) continue;

@@ -15,6 +15,7 @@ import { accessTo } from '../../members/query-set.ts';
 import { containerFor } from '../../members/select.ts';
 import { openSession } from '../../members/session.ts';
 import { profileIn } from '../coverage.ts';
+import { withoutService } from './client-steps.ts';
 import { clientsIn, serverLogins } from './logins.ts';
 import { probe, type Target } from './probe.ts';
 import { readChanges } from './read-changes.ts';
@@ -46,7 +47,7 @@ async function probeSet(
   plan: Plan,
   context: Context,
   world: World,
-) {
+): Promise<Pick<Triage, 'steps' | 'counted'> | string> {
   const data = reportsOf(set, world);
   const found = await accessTo(
     subjectOf('StatefulSet', set),
@@ -65,14 +66,22 @@ async function probeSet(
   return members.length === 0 ? 'no member is running' : probe({ ...plan, session, members, data }, context, world);
 }
 
-async function examine(set: StatefulSet, profile: DataProfile, context: Context, world: World) {
+interface Examined {
+  readonly triage: Triage;
+  /** They are kept in order to mask them. */
+  readonly passwords: readonly string[];
+}
+
+async function examine(set: StatefulSet, profile: DataProfile, context: Context, world: World): Promise<Examined> {
   const { namespace = '', name = '' } = set.metadata;
   const members = world.observed.pods.filter((pod) => isOwnedBy(pod, set));
   const sample = sampleOf(members, set, world);
   const driver = managedBy(profile.name)?.diagnosis?.client;
   const all = driver === undefined ? [] : routesTo(members, driver.port, world);
-  const services = all.map(({ service }) => service);
-  const others = services.length === 0 ? [] : possibleClients(members, services, world);
+  // A Service usually has the StatefulSet's name, and clients go on using that after it has been deleted.
+  const isGone = world.sees('services') && world.get('Service', namespace, name) === undefined;
+  const services = [...all.map(({ service }) => service), ...(isGone ? [name] : [])];
+  const others = driver === undefined ? [] : possibleClients(members, services, world);
   // The logs are read first, so that they do not show this run's own attempts.
   const [settings, ...read] = await Promise.all([
     readSettings(context.client, namespace, [set, ...others].flatMap(settingKeysOf)),
@@ -103,7 +112,7 @@ async function examine(set: StatefulSet, profile: DataProfile, context: Context,
     namespace,
     set: name,
     profile: profile.name,
-    steps: [...steps, ...skipped],
+    steps: [...steps, ...(isGone ? withoutService(name, clients) : []), ...skipped],
     logs: logs.filter((log) => typeof log !== 'string'),
     counted,
     changes,
@@ -127,7 +136,7 @@ export async function withTriage(
     const profile = profileIn(set, world);
     return profile === undefined || set.spec.replicas === 0 ? [] : [{ set, profile }];
   });
-  const results: Awaited<ReturnType<typeof examine>>[] = [];
+  const results: Examined[] = [];
   for (let at = 0; at < databases.length; at += AT_ONCE) {
     const batch = databases.slice(at, at + AT_ONCE).map(({ set, profile }) => examine(set, profile, context, world));
     results.push(...(await unlessCancelled(context.signal, Promise.all(batch))));
