@@ -8,7 +8,7 @@ import { closedBy, deniedBy, type Route } from './routes.ts';
 
 const MAX_LOGINS = 4;
 
-export interface ClientPlan {
+interface ClientPlan {
   readonly routes: readonly Route[];
   readonly clients: readonly ClientPod[];
   /** The accounts of the server's variables. They are tried on the first route that can be tried. */
@@ -36,7 +36,7 @@ function pathOf(route: Route, { from }: Prober, world: World): Path | string {
   if (member === undefined) return `${denial} does not let ${from.name} connect`;
   const direct = { host: member.status.podIP ?? '', port: targetPort };
   return clusterIP === undefined || hasUnready || denial !== undefined
-    ? { address: direct, direct, target: `${member.metadata.name} port ${targetPort}, behind Service ${service}` }
+    ? { address: direct, direct, target: `${member.metadata.name} port ${targetPort} (behind Service ${service})` }
     : { address: { host: clusterIP, port }, direct, target: `Service ${service} port ${port}` };
 }
 

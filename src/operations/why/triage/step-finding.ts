@@ -1,5 +1,5 @@
 // Turns a failed step of a probe into a finding.
-import { kubectl, perdure } from '../../base/commands.ts';
+import { kubectl } from '../../base/commands.ts';
 import { type Finding, type Fix, fix, type Severity } from '../../base/finding.ts';
 import { reasons } from '../../base/reason.ts';
 import { listed } from '../../base/text.ts';
@@ -29,7 +29,7 @@ const REASONS = {
 /** Each step depends on those before it. */
 export const STEP_ORDER = Object.keys(REASONS) as readonly ProbeStep['step'][];
 
-function fixesFor({ step, pod, secret }: ProbeStep, { namespace, set }: Triage): readonly Fix[] {
+function fixesFor({ step, pod, secret }: ProbeStep, { namespace }: Triage): readonly Fix[] {
   const get = (...args: readonly string[]): string => kubectl(namespace, 'get', ...args);
   if (step === 'volume')
     return [
@@ -49,10 +49,10 @@ function fixesFor({ step, pod, secret }: ProbeStep, { namespace, set }: Triage):
     ];
   if (secret === undefined) return [];
   return [
-    fix('if the password has changed, put the old one back, because the database keeps it; then change both together', [
+    fix(
+      'if the Secret has changed, put the old password back, because the database keeps it; perdure rotate changes both',
       kubectl(namespace, 'edit', 'secret', secret),
-      perdure(namespace, 'rotate', `sts/${set}`),
-    ]),
+    ),
   ];
 }
 
