@@ -129,7 +129,7 @@ export function listLines(store: string, backups: readonly ListedBackup[]): read
 
 const GAPS: Readonly<Record<BackupHistory['gaps'][number]['reason'], string>> = {
   NotShipped: 'the log was not shipped',
-  Missing: 'a part of the log is missing',
+  Missing: 'a part of the log was not shipped, or is missing',
   Damaged: 'a piece of the log is damaged or cannot be read',
   Unread: 'unknown, because the log was not read',
   Unreplayable: 'the log has something that a replay would not reproduce',
