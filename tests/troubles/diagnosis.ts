@@ -31,8 +31,8 @@ export const namesTrouble = (stage: Stage, trouble: Trouble, { member, looksLike
     trouble === 'full-disk' || stage.subject.slow ? 70_000 : 5000,
   );
 
-/** The policy is at rest and would let a member go, and `why` finds nothing wrong. */
-export async function isReleased(stage: Stage) {
+/** The policy is at rest and would let a member go, and `why` finds nothing wrong, apart from the `expected` codes. */
+export async function isReleased(stage: Stage, expected: readonly string[] = []) {
   const { last } = await stage.cast();
   await retry(
     'the healthy database is released',
@@ -43,9 +43,8 @@ export async function isReleased(stage: Stage) {
       if (causes.length > 0 && !UNDER_WAY.includes(causes[1]))
         throw new Error(`the eviction of ${last} is refused: ${causes}`);
       const { problems, error } = await ask(stage, last);
-      // The matrix does restart pods repeatedly, and the trouble may have held a shrink part-way. Its errors are
-      // reported for two more minutes.
-      const traces = ['PodRecreatedRepeatedly', 'ClaimsSmallerThanTemplate', 'ErrorsLogged'];
+      // The matrix does restart pods repeatedly, and the trouble may have held a shrink part-way.
+      const traces = ['PodRecreatedRepeatedly', 'ClaimsSmallerThanTemplate', ...expected];
       if (problems.some(({ reason }) => !traces.includes(reason))) throw error;
     },
     stage.subject.slow ? 240_000 : 100_000,

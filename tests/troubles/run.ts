@@ -199,7 +199,8 @@ export class Run {
       await stage.healthy();
       if (row === 'healthy')
         return await until('the policy is at rest', async () => (await stage.status()).phase === 'Settled');
-      await isReleased(stage);
+      // The errors of a trouble are reported for two more minutes.
+      await isReleased(stage, ['ErrorsLogged']);
       this.#tally.add(row, 'repair', 'released');
     } catch (error) {
       await this.#fail(row, 'repair', error);
