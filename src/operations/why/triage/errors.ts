@@ -109,10 +109,13 @@ function groupOf(found: readonly Occurrence[], settledAt: number, world: World):
   const [first, last] = [sorted[0]!.entry, sorted.at(-1)!.entry];
   const interval = (last.at - first.at) / Math.max(1, sorted.length - 1);
   const isRecent = world.now - last.at < Math.max(QUIET_MS, 2 * interval);
-  const since = sorted.filter(({ hasEnded, entry }) => !hasEnded && entry.at > settledAt).length;
+  const since = sorted.filter(({ hasEnded, entry }) => !hasEnded && entry.at > settledAt);
+  // One event that every member logs is no repetition.
+  const pods = [...new Set(sorted.map(({ pod }) => pod))].sort();
+  const repeats = Math.max(...pods.map((name) => since.filter(({ pod }) => pod === name).length));
   const needed = last.rank === 'fatal' ? 1 : MIN_REPEATS;
   return {
-    pods: [...new Set(sorted.map(({ pod }) => pod))].sort(),
+    pods,
     level: last.level,
     message: [last.message, ...last.details.slice(0, MAX_DETAILS)].join(' | '),
     count: sorted.length,
@@ -122,7 +125,7 @@ function groupOf(found: readonly Occurrence[], settledAt: number, world: World):
     lastMs: last.at,
     rank: last.rank,
     isCurrent: isRecent || sorted.some(({ hasEnded }) => hasEnded),
-    isAlarming: isRecent && last.rank !== 'warning' && since >= needed,
+    isAlarming: isRecent && last.rank !== 'warning' && repeats >= needed,
   };
 }
 

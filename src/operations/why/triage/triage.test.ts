@@ -50,6 +50,7 @@ interface Scene {
   readonly probes?: Readonly<Record<string, string>>;
   readonly login?: (user: string) => string | null;
   readonly restrictions?: string;
+  readonly logsEverywhere?: boolean;
   readonly isForbidden?: boolean;
 }
 
@@ -84,7 +85,7 @@ async function why({ objects = {}, members = [LEADER, {}, {}], profile = 'postgr
     logs: async ({ pod: name }) =>
       scene.isForbidden
         ? refuse('pods/log')
-        : (name === 'web-0' ? log : []).map(([age, line]) => `${ago(age)} ${line}\n`).join(''),
+        : (name === 'web-0' || scene.logsEverywhere ? log : []).map(([age, line]) => `${ago(age)} ${line}\n`).join(''),
     async exec({ command }, { input, output }) {
       if (scene.isForbidden) return refuse('pods/exec');
       commands.push(command.join(' '));
@@ -239,6 +240,11 @@ describe('errors', () => {
   ])('makes no finding of %s', async (_, log, listed) => {
     const { state, errors } = await why({ log });
     expect([state, errors?.length]).toEqual(['fine', listed]);
+  });
+
+  it('makes no finding of one event that every member logs', async () => {
+    const { state, errors } = await why({ log: repeated(logged('ERROR', 'odd'), [10]), logsEverywhere: true });
+    expect([state, errors?.[0]?.count]).toEqual(['fine', 3]);
   });
 
   it('ignores an error that comes at the pace of a probe, but not one that is faster', async () => {
