@@ -2,13 +2,13 @@
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdirSync, rmdirSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { ENGINES } from '../../src/operations/accounts/engines.ts';
 import { parseReport } from '../../src/operations/accounts/reports.ts';
 import { runScripts } from '../../src/operations/accounts/script.ts';
 import { inEachDatabase } from '../../src/operations/databases/postgresql/backup.ts';
-import { ANALYZE_SQL } from '../../src/operations/databases/postgresql/upgrade/converter.ts';
+import { ANALYZE_SQL, DEDUPLICATED_SQL } from '../../src/operations/databases/postgresql/upgrade/converter.ts';
 import { logicalObjections, whyProgressIsLost } from '../../src/operations/databases/postgresql/upgrade/logical.ts';
 import { objectsInTheWay, SKIPPED_SQL } from '../../src/operations/databases/postgresql/upgrade/rejected.ts';
 import SERVER_SQL from '../../src/operations/databases/postgresql/upgrade/server.sql?raw';
@@ -66,6 +66,25 @@ describe.skipIf(!existsSync(PROGRAM))('PostgreSQL', () => {
       server.ask(`create or replace function "Util".folded(text) returns text immutable return current_setting('a.b')`);
       expect(amcheck()).toMatch(/^unchecked\tpostgres.app.people_key_idx .*"a.b"/m);
     });
+  });
+
+  /** Creates an index as a release that still deduplicated its type would have. */
+  function deduplicating(type: string) {
+    server.ask(`create table older as select '1'::${type} x; create index on older (x)`);
+    onTestFinished(() => void server.ask('drop table older'));
+    const path = `${server.data}/${server.ask("select pg_relation_filepath('older_x_idx')").trim()}`;
+    writeFileSync(path, readFileSync(path).fill(1, 64, 65));
+  }
+
+  it('asks for a REINDEX of an index that a minor release has outdated, and does not call it corrupt', () => {
+    deduplicating('numeric');
+    expect(amcheck()).toMatch(/^unchecked\tpostgres.*older_x_idx .*REINDEX/m);
+  });
+
+  it('rebuilds such an index on char(n) for the new image', () => {
+    deduplicating('char(3)');
+    server.run(inEachDatabase(DEDUPLICATED_SQL));
+    expect(amcheck()).toMatch(/^detail\t.*\n$/);
   });
 
   it('finds a damaged page that the server is told to read past', () => {

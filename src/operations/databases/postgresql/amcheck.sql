@@ -53,12 +53,17 @@ begin
     exception
       when sqlstate 'PD000' then checked := checked || item.kind;
       when others then
+        -- A minor release has stopped deduplicating the index's type. amcheck then rejects every older index without reading it.
+        if sqlerrm like '%incorrectly indicates that deduplication is safe' then
+          problem := 'an earlier release of PostgreSQL built it, and this one asks you to REINDEX it';
         -- Internal and I/O errors are signs of corruption too, unless they may come from a user's function, or a client has
         -- dropped the relation.
-        if sqlstate in ('XX001', 'XX002') or sqlstate ~ '^(XX|58)' and not item.runs_code and pg_relation_filenode(item.oid) is not null then
+        elsif sqlstate in ('XX001', 'XX002') or sqlstate ~ '^(XX|58)' and not item.runs_code and pg_relation_filenode(item.oid) is not null then
           raise data_corrupted using message = format('%s in database %s is corrupt: %s', item.name, current_database(), sqlerrm);
+        else
+          problem := sqlerrm;
         end if;
-        unchecked := unchecked || regexp_replace(format('%I.%s (%s)', current_database(), item.name, sqlerrm), '[[:cntrl:]]', ' ', 'g');
+        unchecked := unchecked || regexp_replace(format('%I.%s (%s)', current_database(), item.name, problem), '[[:cntrl:]]', ' ', 'g');
     end;
   end loop;
   perform set_config('perdure.unchecked', unchecked::text, true), set_config('perdure.checked',

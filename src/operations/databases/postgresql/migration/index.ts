@@ -8,7 +8,7 @@ import {
 import { assignAll, ENTRIES, shell } from '../../shell/script.ts';
 import { inEachDatabase, inServer } from '../backup.ts';
 import { psql } from '../login.ts';
-import { CONVERSION, type Server, servingOld } from '../upgrade/converter.ts';
+import { CONVERSION, DEDUPLICATED_SQL, type Server, servingOld } from '../upgrade/converter.ts';
 import { logicalObjections } from '../upgrade/logical.ts';
 import { objectsInTheWay } from '../upgrade/rejected.ts';
 import SERVER_SQL from '../upgrade/server.sql?raw' with { type: 'text' };
@@ -49,6 +49,8 @@ async function adoption(from: DescribedServer, to: DescribedServer, copy: string
   const whyReindexed = sortOrder.whyOther((await primary.text(sortOrder.providers)).split('\n'), before, after);
   const isUpgrade = Number(gets) > Number(has);
   const hasOtherLibraries = before === '' || before !== after;
+  const isOtherRelease = from.description.version !== to.description.version;
+  const repairs = [...(hasOtherLibraries ? [REINDEX_SQL] : []), ...(isOtherRelease ? [DEDUPLICATED_SQL] : [])];
   const variables = assignAll({
     major: gets,
     copy,
@@ -75,7 +77,7 @@ async function adoption(from: DescribedServer, to: DescribedServer, copy: string
       gets,
     ),
     finish: [
-      ...(hasOtherLibraries && !isUpgrade ? [['env', QUIETLY, ...inEachDatabase(REINDEX_SQL)]] : []),
+      ...(isUpgrade ? [] : repairs).map((sql) => ['env', QUIETLY, ...inEachDatabase(sql)]),
       inServer([ENTRIES, finish]),
     ],
     shutDown: shell(['kill -INT "$(head -n 1 "$1/postmaster.pid")"'], to.description.directory),

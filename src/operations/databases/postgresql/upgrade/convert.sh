@@ -100,6 +100,7 @@ everywhere "$TABLES_SQL" >tables.new
 attempt 'creating the replication slots' sql -d template1 -f slots.sql
 [ ! -e update_extensions.sql ] || attempt 'updating the extensions' sql -d template1 -f update_extensions.sql
 if [ ! -s libraries.old ] || [ "$(cat libraries.old)" != "$(libraries)" ]; then attempt 'rebuilding the indexes' everywhere "$REINDEX_SQL"; fi
+attempt 'rebuilding the indexes on bpchar' everywhere "$DEDUPLICATED_SQL"
 # Missing statistics only slow queries down, so a failure does not end the upgrade. It can come from an index's function.
 everywhere "$ANALYZE_SQL" 2>said || :
 sed -n '/ERROR/{s/^/unanalyzed /p;q;}' said

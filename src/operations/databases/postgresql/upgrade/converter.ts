@@ -9,6 +9,7 @@ import { psql } from '../login.ts';
 import analyzeSql from './analyze.sql?raw' with { type: 'text' };
 import CALL from './call.sh?raw' with { type: 'text' };
 import CONVERT from './convert.sh?raw' with { type: 'text' };
+import deduplicatedSql from './deduplicated.sql?raw' with { type: 'text' };
 import INITDB_SQL from './initdb.sql?raw' with { type: 'text' };
 import { type Layout, layoutOf, withLayout } from './layout.ts';
 import { type LogicalState, logicalObjections } from './logical.ts';
@@ -19,6 +20,7 @@ import { REINDEX_SQL } from './sort-order.ts';
 import USER from './user.sh?raw' with { type: 'text' };
 
 export const ANALYZE_SQL: string = SCHEMAS_SQL + analyzeSql;
+export const DEDUPLICATED_SQL: string = SCHEMAS_SQL + deduplicatedSql;
 const TABLES_SQL = `select current_database(), nspname, relname, pg_relation_size(c.oid)
   from pg_class c join pg_namespace n on n.oid = relnamespace
   where relkind in ('r', 'm') and relpersistence <> 't' and nspname not in ('pg_catalog', 'information_schema') order by 2, 3`;
@@ -26,7 +28,7 @@ const TABLES_SQL = `select current_database(), nspname, relname, pg_relation_siz
 /** The scripts that follow user.sh. convert.sh lists their arguments. */
 export const CONVERSION: readonly string[] = [
   CONVENTIONS,
-  assignAll({ CALL, TABLES_SQL, INITDB_SQL, REINDEX_SQL, ANALYZE_SQL }),
+  assignAll({ CALL, TABLES_SQL, INITDB_SQL, REINDEX_SQL, DEDUPLICATED_SQL, ANALYZE_SQL }),
   CONVERT,
 ];
 export const servingOld = (major: string): readonly string[] => ['sh', '-c', compact(USER + SERVE), 'sh', major];
