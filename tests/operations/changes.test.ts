@@ -1546,13 +1546,13 @@ describe('a restart with side effects is refused', () => {
 
 describe('the cut-over of a major upgrade', { timeout: 1_200_000 }, () => {
   const [OLD, NEW] = ['ledger-store:1', 'ledger-store:2'].map((image) => ({ image, replicas: 1 }));
-  async function plan({ context }, planned) {
+  async function plan({ context, options: { manager } }, planned) {
     const claims = [successorOf(await context.client.get(here(CLAIMS), 'data-db-0'))];
     const order = {
       planned,
       claims,
       emptyClaims: [],
-      conversion: { volumes: ['data'] },
+      conversion: { volumes: ['data'], primary: 'db-0', manager },
       room: { readerWaits: false, converterWaits: false },
       upgraded: (set) => withImage(set, OLD.image, NEW.image),
     };
@@ -1577,6 +1577,16 @@ describe('the cut-over of a major upgrade', { timeout: 1_200_000 }, () => {
       await expectApplies(NEW);
     }
     expect(count).toBeGreaterThan(30);
+  });
+
+  it('is undone if a failover manager changed the leader while the members stopped', async () => {
+    await install(OLD);
+    let reads = 0;
+    const manager = { tenureIn: () => ({ leader: 'db-0', since: `${reads++}` }) };
+    await expect(run(major, { manager })).rejects.toThrow('there was a failover');
+    await expectWhole();
+    await expectTidy();
+    await expectApplies(OLD);
   });
 
   it('is undone if the old version has taken a write since the copy', async () => {
