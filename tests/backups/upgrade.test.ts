@@ -20,16 +20,28 @@ import { UPGRADE_PATHS, type UpgradePath } from './upgrade-paths.ts';
 
 const WRITE_EVERY_MS = 500;
 
-async function stageFor({ subject, prefix, from, to, install }: UpgradePath, { skip, onTestFinished }) {
+async function stageFor(path: UpgradePath, { skip, onTestFinished }) {
+  const { subject, prefix, from, to, install, flags: always = [] } = path;
+  const archive = path.archive?.();
   const images = [from, to].map((version) => install(prefix + version, version)).filter((each) => each !== undefined);
-  if (images.includes(null)) skip();
+  if ([...images, archive].includes(null)) skip();
   const cluster = await startCluster({ images: imagesFile(`upgrade-${subject.name}`, images) });
   const store = mkdtempSync(join(tmpdir(), 'perdure-upgrade-'));
   onTestFinished(() => cluster.remove().then(() => rmSync(store, { recursive: true })));
+  if (archive) await cluster.perdure.command(['image', 'import', archive, prefix + to]);
   const stage = new Stage(cluster, await connect(cluster), { ...subject, image: prefix + from });
   await stage.api.create(STORAGE_CLASSES, storageClassOf(cluster, false));
   await stage.install();
-  const where = ['--kubeconfig', cluster.kubeconfig, '-n', stage.kube.namespace, '--backup-to', store, '--yes'];
+  const where = [
+    '--kubeconfig',
+    cluster.kubeconfig,
+    '-n',
+    stage.kube.namespace,
+    '--backup-to',
+    store,
+    '--yes',
+    ...always,
+  ];
   const upgrade = async (set: string, version: string, ...flags: string[]) =>
     JSON.parse(await perdure('upgrade', `sts/${set}`, '--image', prefix + version, ...where, ...flags, '-o', 'json'));
   return { stage, upgrade };

@@ -33,3 +33,13 @@ export class Issuer {
 
   remove = () => rmSync(this.#cwd, { recursive: true });
 }
+
+/** A certificate that is its own CA, in the same form. It has no common name, which etcd would take for a user. */
+export function selfSigned(hosts: readonly string[]) {
+  const names = `subjectAltName=${hosts.map((host) => `DNS:${host}`)},IP:127.0.0.1`;
+  const request = `req -x509 ${NEW_KEY} -subj /O=test -addext ${names} -keyout -`;
+  const [key, certificate] = `${execFileSync('openssl', request.split(' '), { stdio: 'pipe' })}`.split(
+    /(?=-----BEGIN)/,
+  );
+  return { 'tls.crt': certificate, 'tls.key': key, 'ca.crt': certificate };
+}

@@ -54,8 +54,8 @@ const eachFile = (directory, settings, commandOf = (path) => vitest(directory, p
 const TROUBLED = `postgresql patroni redis sentinel redis-cluster mariadb galera mysql mongodb etcd zookeeper rabbitmq kafka
   kafka-zookeeper cassandra opensearch`;
 
-const UPGRADED = `redis redis-sentinel redis-cluster patroni mysql mysql-group-replication mongodb etcd zookeeper kafka rabbitmq
-  cassandra opensearch ledger-store`;
+const UPGRADED = `redis redis-sentinel redis-cluster patroni mysql mysql-group-replication mariadb mariadb-galera mongodb etcd
+  etcd-secure zookeeper kafka rabbitmq cassandra opensearch elasticsearch ledger-store`;
 
 /** A search runs `seeds` new seeds each time, and its command ends with the option that takes the first. */
 const search = (name, covers, seeds, ...args) => ({ name, covers, seeds, minutes: 20, command: node(...args) });
