@@ -26,6 +26,7 @@ describeScaling({
     const addresses = [...ring.matchAll(/^[UD][NLJM]\s+(\S+)/gm)].map(([, address]) => address);
     return addresses.map((address) => pods.find(({ status }) => status.podIP === address)?.metadata.name ?? `${SET}-?`);
   },
+  hasQuorum: (t) => t.writer.call('hasQuorum'),
   loads: async (t) =>
     Promise.all((await names(t)).map(async (pod) => Number(await t.sh(pod, `nodetool flush shop; ${BALLAST}`)))),
 });

@@ -8,6 +8,7 @@ import { adapterOf } from '../rig/writer.ts';
 const tool = (t: TrialSet, name: string, args: string) =>
   t.sh('kafka-0', `kafka-${name}.sh --bootstrap-server localhost:9092 ${args}`);
 
+const FETCH_TIMEOUT_MS = 15_000;
 const FOUNDERS = [0, 1, 2].map((id) => `${id}@kafka-${id}.kafka:9093:c2FtcGxlLWRpcmVjdG9ye${'AQg'[id]}`);
 /** Formats the storage for a dynamic quorum, which the official image's entrypoint does not do. */
 const START = String.raw`env | sed -nE '/_OPTS=/d; s/^KAFKA_([^=]*)/\L\1/p' | sed -E ':more; s/^([^=_]*)_/\1./; t more' >/tmp/server.properties
@@ -25,7 +26,7 @@ describeScaling({
       data.KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS = [0, 1, 2].map((id) => `kafka-${id}.kafka:9093`).join();
       data.KAFKA_OFFSETS_TOPIC_NUM_PARTITIONS = '2';
       // Five JVMs and their tools share a few cores.
-      data.KAFKA_CONTROLLER_QUORUM_FETCH_TIMEOUT_MS = '15000';
+      data.KAFKA_CONTROLLER_QUORUM_FETCH_TIMEOUT_MS = `${FETCH_TIMEOUT_MS}`;
       data.KAFKA_BROKER_SESSION_TIMEOUT_MS = '30000';
     }
     if (kind !== 'StatefulSet' || metadata.name !== 'kafka') return;
@@ -51,6 +52,7 @@ describeScaling({
     const quorum = await tool(t, 'metadata-quorum', 'describe --replication');
     return [...quorum.matchAll(/^(\d+)\s.*(Leader|Follower)\s*$/gm)].map(([, id]) => `kafka-${id}`);
   },
+  hasQuorum: (t) => t.writer.call('hasQuorum', FETCH_TIMEOUT_MS),
   async loads(t) {
     const kibibytes = 'du -ck $KAFKA_LOG_DIRS/orders-*[0-9] | tail -n 1 | cut -f 1';
     return Promise.all((await t.pods()).map(async ({ metadata }) => Number(await t.sh(metadata.name, kibibytes))));

@@ -22,4 +22,5 @@ describeScaling({
   },
   sizes: [3, 5],
   members: (t) => evaluate(t.kube, 'mongodb-0', FULL_MEMBERS, `rs0/${HOSTS}`),
+  hasQuorum: (t) => t.writer.call('hasQuorum'),
 });

@@ -37,5 +37,5 @@ describeScaling({
     );
   },
   loads: async (t) => Promise.all((await masters(t)).map(async (pod) => Number(await cli(t, pod, 'DBSIZE')))),
-  hasQuorum: async (t) => !/cluster_state:fail/.test(await cli(t, 'redis-cluster-0', 'CLUSTER', 'INFO')),
+  hasQuorum: async (t) => /cluster_state:ok/.test(await cli(t, 'redis-cluster-0', 'CLUSTER', 'INFO')),
 });

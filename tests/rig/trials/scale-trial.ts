@@ -16,8 +16,8 @@ export interface ScaleTrial
   members(t: TrialSet): Promise<readonly string[]>;
   /** For a sharded database: how much data each shard or node stores, by its own client. */
   loads?(t: TrialSet): Promise<readonly number[]>;
-  /** Whether a majority of the voters is up, by its own client. It is sampled throughout, and a failed sample is skipped. */
-  hasQuorum?(t: TrialSet): Promise<boolean>;
+  /** Whether a majority of the voters is up, by its own client. It is sampled throughout, and a sample that rejects is skipped. */
+  hasQuorum(t: TrialSet): Promise<boolean>;
   readonly extra?: Readonly<Record<string, (t: TrialSet) => Promise<unknown>>>;
 }
 
@@ -36,7 +36,8 @@ export function describeScaling(trial: ScaleTrial): void {
     `${profile} from ${small} to ${large} members and back`,
     () => {
       let [t, failed, isSampling] = [undefined as TrialSet, false, true];
-      const samples: boolean[] = [];
+      /** Since the last size was reached. */
+      let samples = { held: 0, lost: [] as Date[], skipped: 0 };
       let left: Map<string, string>;
 
       const step = (title: string, run: () => Promise<unknown>) =>
@@ -57,22 +58,21 @@ export function describeScaling(trial: ScaleTrial): void {
         expect((await trial.members(t)).filter((name) => name.startsWith(`${t.set}-`))).toHaveLength(size);
         await t.writer.advances();
         await soon(t.writer.lost, 120_000).toEqual([]);
-        expect(samples).not.toContain(false);
         const loads = (await trial.loads?.(t)) ?? [1];
         const mean = loads.reduce((sum, load) => sum + load) / loads.length;
         const unevenness = Math.max(...loads.map((load) => Math.abs(load / mean - 1)));
-        console.log(
-          `${profile} at ${size}:`,
-          JSON.stringify({ ...(await t.writer.totals()), loads, samples: samples.length }),
-        );
+        console.log(`${profile} at ${size}:`, JSON.stringify({ ...(await t.writer.totals()), loads, quorum: samples }));
+        expect(samples.lost).toEqual([]);
+        expect(samples.held).toBeGreaterThan(samples.skipped);
+        samples = { held: 0, lost: [], skipped: 0 };
         if (size === large) expect(unevenness).toBeLessThanOrEqual(0.2);
       }
 
       async function sample() {
-        while (isSampling && trial.hasQuorum) {
+        while (isSampling) {
           await trial.hasQuorum(t).then(
-            (holds) => samples.push(holds),
-            () => {},
+            (holds) => (holds ? samples.held++ : samples.lost.push(new Date())),
+            () => samples.skipped++,
           );
           await new Promise((resolve) => setTimeout(resolve, 2000));
         }
@@ -96,6 +96,7 @@ export function describeScaling(trial: ScaleTrial): void {
         await t.settled();
         await trial.prepare?.(t);
         await t.writer.start(trial.client);
+        await soon(() => trial.hasQuorum(t)).toBe(true);
         void sample();
       });
       step('adds members, although Perdure is killed', async () => {

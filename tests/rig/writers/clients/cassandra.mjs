@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto';
 import cassandra from 'cassandra-driver';
 
 const { quorum } = cassandra.types.consistencies;
+const { FallthroughRetryPolicy } = cassandra.policies.retry;
 const SCHEMA = [
   "CREATE KEYSPACE IF NOT EXISTS shop WITH replication = {'class': 'NetworkTopologyStrategy', 'dc1': 3}",
   'CREATE TABLE IF NOT EXISTS shop.orders (n int PRIMARY KEY)',
@@ -51,4 +52,20 @@ export const readAll = () =>
     const numbers = [];
     for await (const { n } of await session.execute('SELECT n FROM shop.orders')) numbers.push(n);
     return numbers;
+  });
+
+let hasEmptyTable = false;
+
+/** Whether every token range has a majority of its replicas up. A scan of an empty table reads each of them. */
+export const hasQuorum = () =>
+  using(async (session) => {
+    if (!hasEmptyTable) await session.execute('CREATE TABLE IF NOT EXISTS shop.empty (n int PRIMARY KEY)');
+    hasEmptyTable = true;
+    try {
+      await session.execute('SELECT n FROM shop.empty', [], { retry: new FallthroughRetryPolicy() });
+      return true;
+    } catch (error) {
+      if (error.code === cassandra.types.responseErrorCodes.unavailableException) return false;
+      throw error;
+    }
   });

@@ -1,4 +1,6 @@
 import { randomUUID } from 'node:crypto';
+import { connect } from 'node:net';
+import { setTimeout as pause } from 'node:timers/promises';
 import kafkajs from 'kafkajs';
 
 const TOPIC = 'orders';
@@ -63,4 +65,44 @@ export async function administer(method, options) {
   const admin = kafka.admin({ retry: { retries: 1 } });
   await admin.connect();
   return admin[method](options).finally(() => admin.disconnect());
+}
+
+const METADATA_TOPIC = '__cluster_metadata';
+/** DescribeQuorum v0 for partition 0, which kafkajs lacks: size, key, version, correlation ID, client ID, then the body. */
+const DESCRIBE_QUORUM = Buffer.from(
+  `00000027 0037 0000 00000001 ffff 00 02 13 ${Buffer.from(METADATA_TOPIC).toString('hex')} 02 00000000 00 00 00`.replaceAll(
+    ' ',
+    '',
+  ),
+  'hex',
+);
+
+/** The high watermark of the metadata log. A broker forwards the request to the active controller. */
+async function committedOffset(signal) {
+  const [host, port] = process.env.BROKERS.split(',')[0].split(':');
+  const socket = connect({ host, port, signal });
+  socket.write(DESCRIBE_QUORUM);
+  let response = Buffer.alloc(0);
+  for await (const chunk of socket) {
+    response = Buffer.concat([response, chunk]);
+    if (response.length >= 4 && response.length >= 4 + response.readInt32BE(0)) break;
+  }
+  // A partition starts with its index, error code, leader, epoch and high watermark.
+  const partition = response.indexOf(METADATA_TOPIC) + METADATA_TOPIC.length + 1;
+  const error = response.readInt16BE(9) || response.readInt16BE(partition + 4);
+  if (error !== 0) throw new Error(`DescribeQuorum failed with code ${error}`);
+  return response.readBigInt64BE(partition + 14);
+}
+
+/** Whether the controllers commit a record in time. That takes a majority, and an idle leader appends two each second. */
+export async function hasQuorum(timeoutMs) {
+  const signal = AbortSignal.timeout(timeoutMs);
+  let first;
+  while (!signal.aborted) {
+    const offset = await committedOffset(signal).catch(() => -1n);
+    if (offset >= 0n) first ??= offset;
+    if (offset > first) return true;
+    await pause(600);
+  }
+  return false;
 }

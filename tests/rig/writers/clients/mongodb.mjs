@@ -12,6 +12,16 @@ export async function readAll() {
   return documents.map(({ _id }) => _id);
 }
 
+/** Whether a majority of the voters is up, as the primary or else a secondary sees them. */
+export async function hasQuorum() {
+  const ask = (command) => client.db('admin').command({ [command]: 1 }, { readPreference: 'primaryPreferred' });
+  const { config } = await ask('replSetGetConfig');
+  const { members } = await ask('replSetGetStatus');
+  const voters = config.members.filter(({ votes }) => votes > 0).map(({ host }) => host);
+  const up = members.filter(({ name, stateStr }) => voters.includes(name) && /^(PRIMARY|SECONDARY)$/.test(stateStr));
+  return up.length > voters.length / 2;
+}
+
 /** Runs a command on one member. */
 export async function command(host, database, document, logsIn = true) {
   const { username, password } = client.options.credentials;
