@@ -108,6 +108,20 @@ export async function dropLostReaders(context: Context, pods: readonly Pod[]): P
 }
 
 /**
+ * Scales a StatefulSet back after its stop has timed out, so that its members start again on the volumes that they had.
+ * A Deployment has to stay at zero: see `untilRestartable`.
+ */
+async function giveUpStop(context: Context, namespace: string, workload: KubeObject): Promise<void> {
+  const { replicas } = workload.spec;
+  if (isDeployment(workload) || replicas === 0) return;
+  await context.client.patch(addressOf(workload, namespace), nameOf(workload), 'merge', {
+    metadata: { uid: workload.metadata.uid },
+    spec: { replicas },
+  });
+  context.warn(`${referenceTo(typed(workload))} did not stop, so it is scaled back, and stays on its present volumes`);
+}
+
+/**
  * Saves a workload's members, scales it to zero, and waits for its pods to end. Returns the scaled workload.
  * A leader that may have lost writes as it stopped is a warning, or with `needsData` an OperationError.
  */
@@ -147,7 +161,12 @@ export async function stopWorkload(
       );
     throw new Error(advice);
   };
-  await until(context, `${referenceTo(set)} has stopped`, hasStopped, stopLimitMs(set));
+  try {
+    await until(context, `${referenceTo(set)} has stopped`, hasStopped, stopLimitMs(set));
+  } catch (error) {
+    if (!context.signal.aborted) await giveUpStop(context, namespace, workload);
+    throw error;
+  }
   for (const loss of losses) failOnLoss(context, loss);
   if (isScaledUp) throw scaledUp(set);
   return stopped;
