@@ -143,7 +143,9 @@ export const UPGRADE_PATHS: Readonly<Record<string, UpgradePath>> = {
   'mariadb-galera': { subject: galera, ...MARIADB },
   [GROUP]: { subject: groupReplication, ...MYSQL },
   mongodb: {
-    ...{ subject: mongodb, prefix: 'mongo:', from: '7.0.34', to: '8.0.23', format: '8.0' },
+    // With the example's own start script, which adds the members again after a restore.
+    subject: { ...mongodb, adapt: undefined, prepare: undefined },
+    ...{ prefix: 'mongo:', from: '7.0.34', to: '8.0.23', format: '8.0' },
     install: (_, version) => mongoImage(version),
   },
   etcd: { subject: etcd, ...ETCD, from: '3.4.16', to: '3.5.21' },

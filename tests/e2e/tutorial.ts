@@ -11,6 +11,8 @@ export const stepsOf = (page: string): Step[] =>
 
 /** What differs from run to run, or from host to host. Counts of rows, pods and tests are not among it. */
 const VOLATILE: readonly (readonly [RegExp, string])[] = [
+  // A step that takes over ten seconds prints its progress.
+  [/^ {2}\S.* \((\d+[ms])+\)$/gm, ''],
   [/\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(\.\d+)?(Z|\+00)/g, 'TIME'],
   [/\d{8}t\d{6}z/g, 'TIME'],
   [/(?<=restore-test-)[\w-]+/g, 'ID'],

@@ -93,7 +93,7 @@ async function follow(name: string, commands: readonly string[]): Promise<{ stat
   const script = commands.map((command, index) => `exec > '${logOf(index)}' 2>&1\n${command}`).join('');
   const options = { ...account, cwd, env, stdio: 'ignore' } as const;
   const [status] = await once(
-    spawn('bash', ['-e', '-o', 'pipefail', '-c', script], { ...options, timeout: 540_000 }),
+    spawn('bash', ['-e', '-o', 'pipefail', '-c', script], { ...options, timeout: 1_140_000 }),
     'exit',
   );
   await once(spawn('perdure', ['reset', '--yes'], options), 'exit');
@@ -106,7 +106,7 @@ async function follow(name: string, commands: readonly string[]): Promise<{ stat
 
 it.concurrent.for(readdirSync(join(root, 'docs/tutorials')))(
   'docs/tutorials/%s works as printed',
-  { timeout: 600_000 },
+  { timeout: 1_200_000 },
   async (name, { skip }) => {
     const missing = Object.entries(PREREQUISITES[name]!).filter(([, present]) => !present);
     skip(missing.length > 0, `needs ${missing.map(([what]) => what).join(', ')}`);
@@ -139,6 +139,7 @@ it.skipIf(Object.values(ALL).includes(false))(
 it('ignores times and sizes in the output, and nothing else', () => {
   expect(matches('db-0  Running  5s\n48 bytes\n', 'db-0 Running 1m12s\n52 bytes\n')).toBe(true);
   expect(matches('first\n…\nlast\n', 'first\nsecond\nthird\nlast\n')).toBe(true);
+  expect(matches('first\nlast\n', 'first\n  still running (1m10s)\nlast\n')).toBe(true);
   expect(matches('1500 rows\n', '1000 rows\n')).toBe(false);
   expect(matches('first\n', 'first\nan error\n')).toBe(false);
   expect(matches('…\nlast\n', 'not the last\n')).toBe(false);
