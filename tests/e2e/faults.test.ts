@@ -100,7 +100,7 @@ describe.skipIf(why !== null)(`real faults, as pods see them${why === null ? '' 
     const slow = await pods.inject({ kind: 'delay', target: { nodes: ['node-1'] }, delayMs: 100 });
     expect(codes(slow)).toEqual(['ProbeDelayed']);
     // A handshake and an echo are two round trips, which no host can make in less than 0.4 s.
-    expect(await pods.echoes('b', await pods.ip('a'), 0.39)).toBe(false);
+    expect(await pods.echoMs('b', await pods.ip('a'))).toBeGreaterThanOrEqual(400);
     expect(await pods.echoes('b', await service('a'))).toBe(true);
     const second = await cluster.faults.inject({ kind: 'delay', target: { pods: ['a'] }, delayMs: 5 });
     expect(second).toMatchObject({ status: 'not-run', reason: { code: 'Conflict' } });

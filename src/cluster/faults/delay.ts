@@ -71,7 +71,11 @@ export async function delay(target: NetworkTarget, delayMs: number): Promise<voi
     async (pods) => {
       const build = [
         `link add name ${bridge} up type bridge`,
-        `link set ${near} master ${bridge} up`,
+        `link set ${near} master ${bridge}`,
+        // A frame that a pod sent just before its move arrives here later. If the bridge learned from that frame, it
+        // would look for the pod behind this port, and drop the pod's traffic.
+        `link set ${near} type bridge_slave learning off`,
+        `link set ${near} up`,
         `link set ${far} master ${BRIDGE} up`,
       ];
       if (!built) await ipBatch(build, ['-n', hub]);

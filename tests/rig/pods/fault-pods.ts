@@ -14,6 +14,8 @@ require('net').createServer((s) => s.on('error', () => {}).on('close', () => con
   .once('data', (d) => console.log('opened', s.name = String(d).trim())).pipe(s)).listen(${PORT});
 require('dgram').createSocket('udp4', (m) => console.log('udp', String(m).trim())).bind(${PORT});`;
 
+const echoFrom = (host: string) => `exec 3<>/dev/tcp/${host}/${PORT} && echo ping >&3 && read -u 3`;
+
 const object = (kind: string, name: string, spec: object) => ({
   apiVersion: 'v1',
   kind,
@@ -98,7 +100,13 @@ export class FaultPods {
   }
 
   echoes(pod: string, host: string, seconds = 20): Promise<boolean> {
-    return this.succeeds(pod, `exec 3<>/dev/tcp/${host}/${PORT} && echo ping >&3 && read -u 3`, seconds);
+    return this.succeeds(pod, echoFrom(host), seconds);
+  }
+
+  /** How long a connection and an echo take, by the pod's own clock. A busy host can only make it longer. */
+  async echoMs(pod: string, host: string): Promise<number> {
+    const script = `began=$(date +%s%N); ${echoFrom(host)} && echo $((($(date +%s%N) - began) / 1000000))`;
+    return Number(await this.sh(pod, script));
   }
 
   /** Opens a connection that stays open. `heard` is what came back on it, and `EOF` once it has ended. */
