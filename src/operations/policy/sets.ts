@@ -52,15 +52,17 @@ export const hasWork = (facts: SetFacts): boolean => isShrinking(facts) || isRol
 
 /**
  * The StatefulSet to work on next. A set with a disrupted member comes first, then sets that are scaling down, then
- * sets with a rollout, each in the policy's order.
+ * sets with a rollout, each in the policy's order. An idle policy reports on a set that has members.
  */
 export function activeSet(sets: readonly SetFacts[], { permit, action, revision }: PolicyStatus): SetFacts {
+  const populated = sets.filter(({ replicas }) => replicas > 0);
+  const idle = populated.length > 0 ? populated : sets;
   return (
     sets.find((facts) => owns(facts, permit?.member ?? action?.member)) ??
     sets.find(isShrinking) ??
     sets.find(isRolling) ??
-    sets.find(({ updateRevision }) => updateRevision === revision) ??
-    sets.at(-1)!
+    idle.find(({ updateRevision }) => updateRevision === revision) ??
+    idle.at(-1)!
   );
 }
 
