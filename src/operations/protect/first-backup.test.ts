@@ -44,6 +44,18 @@ it('says why a Job has no pod', async () => {
   expect(gaps[0].message).toContain('exceeded quota: tight');
 });
 
+it('names a closed port of the API server when the backup has failed', async () => {
+  const status = { tasks: { backup: { error: 'connect ECONNREFUSED' } } };
+  const client = {
+    get: async () => ({ metadata: {}, spec: { backup: {} }, status }),
+    list: async (_, { fieldSelector = '' } = {}) => ({
+      items: fieldSelector.endsWith('name=kubernetes,reason=FailedToListen') ? [{ message: 'ports need root' }] : [],
+    }),
+  };
+  const { gaps } = await firstBackup(contextOf({ client }), {}, 'db', true);
+  expect(gaps).toMatchObject([{ reason: 'RunFailed' }, { message: expect.stringContaining('ports need root') }]);
+});
+
 it('waits for a run that is catching up with a late log', async () => {
   const conditions = [{ type: 'Current', status: 'False', reason: 'LogLate' }];
   const status = { tasks: { log: { active: { job: 'db-log-3' } } }, conditions };

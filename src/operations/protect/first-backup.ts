@@ -17,6 +17,8 @@ import { gap } from './reasons.ts';
 
 const TIMEOUT_MS = 3_600_000;
 const TASK_NAMES = { backup: 'backup', log: 'shipping of the log', test: 'restore test' };
+/** The event with which a rootless `perdure up` reports that it may not use port 443. */
+const API_PORT_CLOSED = { namespace: 'default', kind: 'Service', name: 'kubernetes', reason: 'FailedToListen' };
 
 export interface BackupOutcome {
   readonly backup: FirstBackup;
@@ -108,7 +110,11 @@ export async function firstBackup(
   }
   const obstacles = async (): Promise<readonly Reason[]> => {
     const policies = await client.list({ ...NETWORK_POLICIES, namespace }).catch(unlessForbidden);
-    return egressGaps(schedule, await podsIn(context, namespace), policies?.items ?? []);
+    const closedPort = await latestEvent(context, API_PORT_CLOSED);
+    return [
+      ...(closedPort === undefined ? [] : [gap.ApiPortClosed({ why: closedPort })]),
+      ...egressGaps(schedule, await podsIn(context, namespace), policies?.items ?? []),
+    ];
   };
   context.report({ kind: 'step', step: 'backup', description: 'wait for the backup and its restore test' });
   try {

@@ -47,6 +47,8 @@ export const gap = reasons({
   DeletionDenied: (p: { why: string }) => `${p.why}. Allow deletions, or remove spec.retention from the BackupSchedule`,
   RunFailed: (p: { task: string; error: string }) => `the ${p.task} failed: ${p.error}`,
   BackupUnfinished: (p: { why: string }) => `no backup is known to be good yet: ${p.why}`,
+  ApiPortClosed: (p: { why: string }) =>
+    `the backup Jobs reach the API server through Service kubernetes, which reported: ${p.why}`,
   EgressLimited: (p: { policies: readonly string[]; label: string }) =>
     `NetworkPolicy ${listed(p.policies)} limits the egress of the backup Jobs. Pods with the label ${p.label} must reach DNS, the store, and the API server's endpoints (usually TCP 443 or 6443)`,
   BackupUnverified: (p: { why: string }) => `the backups are not verified: ${p.why}`,
