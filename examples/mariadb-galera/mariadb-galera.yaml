@@ -40,10 +40,12 @@ data:
       seqno=$(mariadbd "$@" --wsrep-recover --skip-networking 2>&1 | sed -n "s/.*Recovered position: $uuid:\([0-9]*\).*/\1/p")
       sed -i "s/^seqno:.*/seqno: ${seqno:--1}/" data/grastate.dat
     fi
-    # Prints the UUID and the position of each peer that is in a primary component.
+    # Prints the UUID and the position of each peer that is in a primary component. From 11.4, the client would
+    # otherwise insist on TLS, which the peers lack during an upgrade from 10.11.
     clusters() {
       for peer in 0 1 2; do
-        mariadb --user=root --host="mariadb-galera-$peer.mariadb-galera" --connect-timeout=2 -e "SHOW STATUS LIKE 'wsrep%'" 2>/dev/null |
+        mariadb --user=root --host="mariadb-galera-$peer.mariadb-galera" --skip-ssl-verify-server-cert --connect-timeout=2 \
+          -e "SHOW STATUS LIKE 'wsrep%'" 2>/dev/null |
           awk '{ s[$1] = $2 } END { if (s["wsrep_cluster_status"] == "Primary") print s["wsrep_cluster_state_uuid"], s["wsrep_last_committed"] }'
       done
     }

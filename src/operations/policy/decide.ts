@@ -1,7 +1,8 @@
 import { parseTime } from '../../base/time.ts';
 import { ACCEPT_DATA, END_PERMIT, IDLE_PARTITION, type Permit } from '../base/data-policy.ts';
 import { isTerminating } from '../base/facts/pod-facts.ts';
-import type { Member } from '../base/facts/set-facts.ts';
+import type { Member, SetFacts } from '../base/facts/set-facts.ts';
+import { unfinishedUpgrade } from '../base/facts/unfinished-upgrade.ts';
 import type { Reason } from '../base/reason.ts';
 import { whyDataLost } from '../members/history.ts';
 import { hasAction } from '../members/query.ts';
@@ -135,6 +136,12 @@ function withSafePartition(decision: Decision, { facts, spec }: PolicySnapshot):
   return facts.partition < partition ? { ...decision, partition } : decision;
 }
 
+/** `perdure upgrade` sets the strategy while it works, which is no misconfiguration. */
+function whyOnDelete({ set }: SetFacts): Reason {
+  const image = unfinishedUpgrade(set)?.to.image;
+  return image === undefined ? progress.OnDeleteStrategy({}) : progress.UpgradeUnfinished({ image });
+}
+
 function nextStep(snapshot: PolicySnapshot, state: PermitState, judged: AnalysisState, idle: DecisionBase): Decision {
   const { facts, spec, status } = snapshot;
   const { permit, events } = idle;
@@ -145,7 +152,7 @@ function nextStep(snapshot: PolicySnapshot, state: PermitState, judged: Analysis
     const why = about(member, progress.DataNotPutBack({ member, path }), overrideCommand(snapshot, ACCEPT_DATA));
     return { ...idle, phase: 'Held', why };
   }
-  if (facts.onDelete) return { ...idle, phase: 'Held', why: ofSet(progress.OnDeleteStrategy({})) };
+  if (facts.onDelete) return { ...idle, phase: 'Held', why: ofSet(whyOnDelete(facts)) };
   if (spec.paused) return { ...idle, phase: 'Paused', why: ofSet(progress.Paused({})) };
   if (!isObserved(facts)) {
     const why = status.message === undefined ? ofSet(progress.StatefulSetNotObserved({})) : undefined;

@@ -1,5 +1,8 @@
 import { expect, it } from 'vitest';
+import { over } from '../base/testing/objects.ts';
+import { decide } from './decide.ts';
 import { policyReadiness } from './readiness.ts';
+import { snapshotOf } from './testing/scene.ts';
 
 const NOW = Date.parse('2026-01-01T01:00:00Z');
 const healthy = (status: string, minutesAgo = 0) => [
@@ -37,4 +40,13 @@ it.each([
   const health = { state, problems: reasons.map((reason) => ({ severity: 'warning', reason })) };
   const conditions = [{ type: 'Healthy', status: 'False', lastTransitionTime: '1970-01-01T00:00:00Z' }];
   expect(policyReadiness({ phase: 'Settled', health, conditions }, 3_600_000).state).toBe(expected);
+});
+
+it.each([
+  ['stalled', 'the user', {}],
+  ['reconciling', 'perdure upgrade', { 'perdure.dev/upgrade': JSON.stringify({ to: { image: 'postgres:15.9' } }) }],
+])('is %s if %s has set the OnDelete strategy', (state, _, annotations) => {
+  const set = { metadata: { annotations }, spec: { updateStrategy: { type: 'OnDelete' } } };
+  const { phase, why } = decide(over(snapshotOf({}, 'update'), { facts: { onDelete: true, set } }));
+  expect(policyReadiness({ phase, reason: why.reason }, NOW).state).toBe(state);
 });

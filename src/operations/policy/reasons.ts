@@ -172,6 +172,8 @@ export const progress = reasons({
   NextStatefulSet: (p: { name: string }) => `continuing with StatefulSet ${p.name}`,
   StatefulSetNotObserved: (_: None) => 'waiting for the StatefulSet controller',
   OnDeleteStrategy: (_: None) => 'the update strategy is OnDelete, so the policy cannot order updates',
+  UpgradeUnfinished: (p: { image: string }) =>
+    `"perdure upgrade" is updating the members to ${p.image}. If it was interrupted, run it again`,
   Paused: (_: None) => 'paused; no member is updated, and the StatefulSet is not modified',
   QueryingMembers: (_: None) => 'querying the members',
   UpToDate: (p: Revision & { replicas: number }) => `${counted(p.replicas, 'member')} at revision ${p.revision}`,

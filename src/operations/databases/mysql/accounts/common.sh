@@ -16,6 +16,8 @@ execute() {
 identify() (
   username=$account defaults=--no-defaults MYSQL_PWD=$2
   if [ "$1" = local ]; then set --; else socket=''; set -- --host="$1"; fi
+  # From 11.4, MariaDB's client would otherwise refuse a server without TLS, or with a certificate from a private CA.
+  [ "$flavor:$tls" != mariadb: ] || tls=--skip-ssl-verify-server-cert
   sql "$@" -e "SELECT CONCAT('account ', CURRENT_USER())" 2>&1
 )
 

@@ -10,8 +10,9 @@ if [ -n "$secret" ]; then
   password=$secret
 fi
 port=$(sql -e 'SELECT @@port')
-case $version in *MariaDB*) key='' ;; *) key=--get-server-public-key ;; esac
-cipher=$(MYSQL_PWD=$password "$client" --no-defaults ${key:+"$key"} --protocol=tcp --host="$1" --port="$port" --user="$account" \
+# From 11.4, MariaDB's client would otherwise refuse a server without TLS, or with a certificate from a private CA.
+case $version in *MariaDB*) key='' unverified=--skip-ssl-verify-server-cert ;; *) key=--get-server-public-key unverified='' ;; esac
+cipher=$(MYSQL_PWD=$password "$client" --no-defaults "$key$unverified" --protocol=tcp --host="$1" --port="$port" --user="$account" \
   --connect-timeout=10 --batch --skip-column-names -e "SHOW SESSION STATUS LIKE 'Ssl_cipher'")
 row Source_Host "$2"
 row Source_Port "$port"
