@@ -14,7 +14,7 @@ describeScaling({
   images: [imageOf('cassandra:5.0.6', cassandraRelease('5.0.8'), { env: LEAN_JVM })],
   // One rack, so that all nodes get the same share.
   adapt({ kind, metadata, data, spec }) {
-    if (kind === 'DataPolicy') Object.assign(spec, { observeSeconds: 10, connection: { timeoutSeconds: 180 } });
+    if (kind === 'DataPolicy') Object.assign(spec, { observeSeconds: 15, connection: { timeoutSeconds: 180 } });
     if (kind === 'ConfigMap')
       Object.assign(data, { CASSANDRA_SEEDS: `${SET}-0.cassandra`, CASSANDRA_NUM_TOKENS: '64' });
     if (kind === 'StatefulSet') spec.replicas = metadata.name === SET ? 3 : 0;

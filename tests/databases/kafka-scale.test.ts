@@ -20,7 +20,7 @@ describeScaling({
   profile: 'kafka',
   images: [imageOf('apache/kafka:4.0.2', kafkaRelease('4.1.2'), { env: LEAN_JVM })],
   adapt({ kind, metadata, data, spec }) {
-    if (kind === 'DataPolicy') Object.assign(spec, { observeSeconds: 10, connection: { timeoutSeconds: 180 } });
+    if (kind === 'DataPolicy') Object.assign(spec, { observeSeconds: 15, connection: { timeoutSeconds: 180 } });
     if (kind === 'ConfigMap') {
       delete data.KAFKA_CONTROLLER_QUORUM_VOTERS;
       data.KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS = [0, 1, 2].map((id) => `kafka-${id}.kafka:9093`).join();

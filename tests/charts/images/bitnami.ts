@@ -31,6 +31,7 @@ export const buildBitnamiKafka: Build = (files) => {
   files.directory(`${home}/config`, 0o777);
   files.write(`${home}/config/log4j.properties`, KAFKA_LOGGING);
   files.write(`${home}/bin/kafka-run-class.sh`, script('../../rig/images/kafka/run-class.sh'), 0o755);
+  files.write(`${home}/bin/share-classes.sh`, script('../../rig/images/share-classes.sh'), 0o755);
   for (const [name, main] of Object.entries(KAFKA_TOOLS))
     files.write(`${home}/bin/kafka-${name}.sh`, launcher(`${home}/bin/kafka-run-class.sh ${main}`), 0o755);
   files.write('/entrypoint.sh', ENTRYPOINT, 0o755);

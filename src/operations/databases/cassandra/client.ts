@@ -14,6 +14,7 @@ const run = (session: Session, peer: Peer, seconds: number, args: readonly strin
 
 /** The query timeout allows for nodetool's JVM, which starts slowly on a busy node. */
 const QUERY_SECONDS = 30;
+const BEGIN_SECONDS = 20;
 
 export async function nodetool(session: Session, peer: Peer, ...words: readonly string[]): Promise<string> {
   const seconds = session.connection.timeoutSeconds ?? QUERY_SECONDS;
@@ -23,11 +24,12 @@ export async function nodetool(session: Session, peer: Peer, ...words: readonly 
 }
 
 /**
- * Starts a long operation, such as a decommission, and returns true if it finishes within 20 s. Otherwise nodetool is
- * stopped, and the server continues the operation in the background.
+ * Starts a long operation, such as a decommission, and returns true if it finishes in time. Otherwise nodetool is
+ * stopped, and the server continues the operation in the background. Where queries need a longer timeout, so does
+ * this, or nodetool would be stopped before it has sent the request.
  */
 export const begin = async (session: Session, peer: Peer, ...words: readonly string[]): Promise<boolean> =>
-  (await run(session, peer, 20, words)).trim() !== 'running';
+  (await run(session, peer, session.connection.timeoutSeconds ?? BEGIN_SECONDS, words)).trim() !== 'running';
 
 /**
  * Starts an orderly shutdown. `nodetool stopdaemon` is unsuitable, because it reports success even when it fails to

@@ -26,6 +26,7 @@ export function cassandraRelease(version: string): string | null {
   writeFiles(dirname(jars), {
     'bin/entrypoint.sh': script('entrypoint.sh'),
     'bin/nodetool': script('nodetool.sh'),
+    'bin/share-classes.sh': script('../share-classes.sh'),
     'conf/modules': Object.entries(OPENED)
       .flatMap(([module, names]) => names.split(/\s+/).map((name) => `--add-opens ${module}/${name}=ALL-UNNAMED\n`))
       // Saves CPU time in every start.

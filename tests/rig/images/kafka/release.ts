@@ -37,6 +37,7 @@ export function kafkaRelease(version: string): string | null {
   const files = {
     'bin/entrypoint.sh': script('entrypoint.sh'),
     'bin/kafka-run-class.sh': script('run-class.sh'),
+    'bin/share-classes.sh': script('../share-classes.sh'),
     'bin/kafka-server-start.sh': launcher(
       'kafka.Kafka',
       'export KAFKA_LOG4J_OPTS=-Dlog4j2.configurationFile=$(dirname "$0")/../config/log4j2.yaml\n',
