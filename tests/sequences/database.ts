@@ -20,6 +20,7 @@ const CHECK_TO_EXIT_MS = 11_000;
 const PAUSE_MS = 30_000;
 const LAG_MS = 2000;
 const KEPT_WRITES = 10;
+const ROLLED_BACK = 3;
 const FAILOVER_MS = 10_000;
 
 export const isMember = (pod) => /^db(-read)?-\d+$/.test(pod);
@@ -333,6 +334,14 @@ export class Database {
     if (server === undefined) return;
     this.#crashing.set(server.uid, true);
     this.notify();
+  }
+
+  /** The leader's disk returns to a snapshot. New writes take it past its former position before anyone looks. */
+  rollBackLeader() {
+    const { data } = this.leader;
+    data.offset -= data.rows.splice(-ROLLED_BACK).length;
+    this.oracle.excuse();
+    for (let count = 0; count <= ROLLED_BACK; count++) this.write();
   }
 
   /** How many of these writes are too recent to have reached a follower. */

@@ -312,6 +312,8 @@ export class Scene {
         return database.notify();
       case 'come-back-empty':
         return database.comeBackEmpty(pick < 5 ? database.leaderName : member);
+      case 'roll-disk-back':
+        return database.rollBackLeader();
       default:
         throw new Error(`there is no action ${action}`);
     }

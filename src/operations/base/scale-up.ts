@@ -22,9 +22,10 @@ export interface ScaleUpSpec {
  * - `Joining`: the member has new claims, and is not in the membership yet.
  * - `Balancing`: it has joined, and is still to get its share of the data.
  * - `Joined`: nothing is left to do.
+ * - `Abandoned`: the user has overridden its join, and it has not been seen healthy since.
  * - `Away`: a scale-down has reached it, or its claims are older than its pod. They may hold stale data.
  */
-export type Standing = 'Joining' | 'Balancing' | 'Joined' | 'Away';
+export type Standing = 'Joining' | 'Balancing' | 'Joined' | 'Abandoned' | 'Away';
 
 export interface ScaleUpStatus {
   readonly members: readonly { readonly name: string; readonly state: Standing }[];

@@ -267,7 +267,7 @@ const status = observedStatus('What the policy is doing.', {
     members: listOf('The standing of each member.', {
       name: text('The name of the pod.'),
       state: text(
-        'Joining, Balancing (it is still to get its share of the data), Joined, or Away (its claims may hold stale data).',
+        'Joining, Balancing (it is still to get its share of the data), Joined, Abandoned (its join was overridden), or Away (its claims may hold stale data).',
       ),
     }),
     action: object('The action in progress. It waits while a member is disrupted.', {

@@ -196,6 +196,8 @@ export const progress = reasons({
     `${p.member} is gone; waiting for ${p.by} to rediscover the remaining members`,
   ForgetFailed: (p: Member & { by: string; error: string }) => `${p.by} could not forget ${p.member}: ${p.error}`,
   ForgetOverridden: (p: Member) => `removed ${p.member} by override; the other members may still count it`,
+  JoinAbandoned: (p: { member: string }) =>
+    `the join of ${p.member} was abandoned, and it is not healthy. Add it with the database's own tools, or scale back`,
   AwaitingSelfJoin: (p: Member & { selfJoinMs: number }) =>
     `${p.member} gets ${p.selfJoinMs / 1000} s to join by itself`,
   MembershipUnknown: (p: Member & { error?: string }) =>

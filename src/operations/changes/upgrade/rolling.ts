@@ -7,7 +7,7 @@ import { UPGRADE_ANNOTATION } from '../../base/facts/unfinished-upgrade.ts';
 import { nullIfMissing } from '../../base/reads.ts';
 import { listed } from '../../base/text.ts';
 import { upgradeOf } from '../../databases/day-two.ts';
-import { compare, isFormatOf, type ReleaseRules, seriesOf } from '../../databases/upgrade-paths.ts';
+import { compare, isFormatOf, type ReleaseRules, seriesOf, versionIn } from '../../databases/upgrade-paths.ts';
 import { hasAction } from '../../members/query.ts';
 import { afterStep } from '../../policy/actions.ts';
 import { outdatedOf } from '../../policy/fence.ts';
@@ -82,6 +82,9 @@ export async function confirmUpgraded(run: Run, name: string, { image, series }:
     if (version === null) return `${name} does not respond`;
     const why = whyOtherVersion(name, view.snapshot, { image, series });
     if (why !== null) throw new OperationError(why);
+    const tagged = versionIn(image);
+    if (compare(tagged, series) === 0 && compare(version, tagged) !== 0)
+      run.context.warn(`${name} runs version ${version}, although the tag of ${image} says ${tagged}`);
     return null;
   });
 }

@@ -26,6 +26,7 @@ it.each([
   ['ebs.csi.aws.com', {}, ['ClassEncryptionUnknown']],
   ['ebs.csi.aws.com', { encrypted: 'false' }, ['ClassEncryptionUnknown']],
   ['ebs.csi.aws.com', { kmsKeyId: 'alias/db' }, ['ClassEncryptionUnknown']],
+  ['ebs.csi.aws.com', { encrypted: 'True' }, ['ClassEncryptionUnknown']],
   ['ebs.csi.aws.com', { Encrypted: 'true' }, []],
   ['ebs.csi.eks.amazonaws.com', { type: 'gp3' }, ['ClassEncryptionUnknown']],
   ['diskplugin.csi.alibabacloud.com', {}, ['ClassEncryptionUnknown']],

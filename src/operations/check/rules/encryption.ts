@@ -9,6 +9,8 @@ interface Provider {
   /** The parameters that ask for encryption, with their values. A null value stands for any. The first one is advised. */
   readonly asks: Readonly<Record<string, string | null>>;
   readonly ignoresCase?: true;
+  /** The driver takes a value in another case, such as `True`, for false. */
+  readonly needsExactValue?: true;
   /** The name of a setting that encrypts all new volumes of an account. No Kubernetes object shows it. */
   readonly accountDefault?: string;
   /** The driver encrypts on the node, with a passphrase that the class must name. */
@@ -16,14 +18,15 @@ interface Provider {
 }
 
 const EBS: Provider = { asks: { encrypted: 'true' }, ignoresCase: true, accountDefault: 'EBS encryption by default' };
+const EBS_CSI: Provider = { ...EBS, needsExactValue: true };
 
 /**
  * The drivers whose documentation makes encryption at rest a parameter of the class. Those of Google Cloud, Azure,
  * Oracle, IBM and DigitalOcean always encrypt. With Cinder and EFS, it is a property of the volume type or file system.
  */
 const PROVIDERS: ReadonlyMap<string, Provider> = new Map([
-  ['ebs.csi.aws.com', EBS],
-  ['ebs.csi.eks.amazonaws.com', EBS],
+  ['ebs.csi.aws.com', EBS_CSI],
+  ['ebs.csi.eks.amazonaws.com', EBS_CSI],
   ['kubernetes.io/aws-ebs', EBS],
   ['diskplugin.csi.alibabacloud.com', { asks: { encrypted: 'true' }, accountDefault: 'disk encryption by default' }],
   [
@@ -35,10 +38,12 @@ const PROVIDERS: ReadonlyMap<string, Provider> = new Map([
   ['csi.hetzner.cloud', { asks: { 'csi.storage.k8s.io/node-publish-secret-name': null }, needsPassphrase: true }],
 ]);
 
-function asksForEncryption({ parameters = {} }: StorageClass, { asks, ignoresCase }: Provider): boolean {
+function asksForEncryption({ parameters = {} }: StorageClass, provider: Provider): boolean {
+  const { asks, ignoresCase, needsExactValue } = provider;
   return Object.entries(parameters).some(([key, value]) => {
     const wanted = asks[ignoresCase ? key.toLowerCase() : key];
-    return wanted === null ? value !== '' : wanted === String(value).toLowerCase();
+    if (wanted === null) return value !== '';
+    return wanted === (needsExactValue ? String(value) : String(value).toLowerCase());
   });
 }
 

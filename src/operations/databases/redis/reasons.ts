@@ -49,6 +49,11 @@ export const cluster = reasons({
   NodeNotEmpty: () => 'it has keys or slots, or knows the nodes of another cluster. Only an empty node is added',
   MeetingNode: () => 'waiting for the cluster to meet it',
   NewShardFull: (p: { master: string }) => `${p.master} cannot take more slots within its maxmemory. Raise it`,
+  SlotTooLarge: (p: { slot: number; bytes: number; master: string }) =>
+    `slot ${p.slot} has ${p.bytes} bytes, which ${p.master} cannot take within its maxmemory. Raise it`,
+  CopyingFunctions: (p: { master: string }) => `copying the function libraries to ${p.master}`,
+  UsersMissing: (p: { member: string; users: string[] }) =>
+    `${p.member} lacks the ACL users ${p.users.join(', ')}, so their clients would lose the slots that move to it. Create them`,
   FillingShards: (p: { slots: number }) => `${p.slots} slots are still to be moved to the new shards`,
   StillKnown: (p: { by: string }) => `${p.by} still lists it in CLUSTER NODES`,
   RejoiningCluster: () => 'waiting for it to rejoin the cluster',

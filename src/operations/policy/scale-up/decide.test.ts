@@ -55,12 +55,19 @@ describe('a new member', () => {
     expect(outcome({ spec })).toBe('Updating AwaitingSelfJoin');
   });
 
+  it('counts as joined after an abandoned join only once it is healthy', () => {
+    const states = ['Joined', 'Joined', 'Abandoned'];
+    expect([outcome({ states }), standings({ states })]).toEqual(['Updating JoinAbandoned', states]);
+    const healthy = { states, reports: {} };
+    expect([outcome(healthy), standings(healthy)]).toEqual(['Settled UpToDate', ALL]);
+  });
+
   it('is followed by one rebalancing, unless its join was abandoned', () => {
     const states = ['Joined', 'Joined', 'Joining'];
     const joined = { states, running: action('join', { member: 'web-2', done: true }), reports: {} };
     expect(outcome(joined)).toBe('rebalance');
     const abandoned = { states, running: action('join', { member: 'web-2' }), override: 'join', reports: {} };
-    expect([outcome(abandoned), standings(abandoned)]).toEqual(['Settled UpToDate', ALL]);
+    expect(outcome(abandoned)).toBe('Updating JoinAbandoned');
     const balanced = {
       states: ['Joined', 'Joined', 'Balancing'],
       running: action('rebalance', { done: true }),

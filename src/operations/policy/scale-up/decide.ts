@@ -64,7 +64,8 @@ function afterAction({ name, member = '', done }: ScaleUpAction, roster: Roster,
   if (name === 'setAside') return withStanding(roster, [member], stays ? 'Joining' : undefined);
   if (name === 'rebalance') return withStanding(roster, namesWith(roster, 'Balancing'), 'Joined');
   if (name !== 'join' || !stays) return roster;
-  const getsData = done && snapshot.spec.scaleUp?.rebalance && scaleUpDriverOf(snapshot)?.rebalance !== undefined;
+  if (!done) return withStanding(roster, [member], 'Abandoned');
+  const getsData = snapshot.spec.scaleUp?.rebalance && scaleUpDriverOf(snapshot)?.rebalance !== undefined;
   return withStanding(roster, [member], getsData ? 'Balancing' : 'Joined');
 }
 
@@ -101,7 +102,7 @@ function advanced(roster: Roster, snapshot: PolicySnapshot): State {
 
 /** Why the membership must not change, and no data may move. */
 function whyUnfit(roster: Roster, snapshot: PolicySnapshot): Reason | null {
-  const established = new Set(namesWith(roster, 'Joined', 'Balancing'));
+  const established = new Set(namesWith(roster, 'Joined', 'Balancing', 'Abandoned'));
   const members = governedMembers(snapshot).filter(({ name }) => established.has(name) || isBeginning(roster));
   const [unhealthy = null] = members.flatMap((member) => whyUnhealthy(member, snapshot) ?? []);
   return databaseGate(snapshot) ?? unhealthy;
@@ -154,6 +155,9 @@ function withNextAction(state: State, snapshot: PolicySnapshot): State {
   const away = namesWith(roster, 'Away').find((name) => !isCondemned(name, snapshot));
   const isBalanced = namesWith(roster, 'Balancing').length === 0;
   const subject = away ?? next?.name ?? (isBalanced ? undefined : snapshot.facts.name);
+  const [abandoned] = namesWith(roster, 'Abandoned');
+  if (subject === undefined && abandoned !== undefined)
+    return { ...state, waiting: about(abandoned, progress.JoinAbandoned({ member: abandoned })) };
   if (subject === undefined) return state;
   const unfit = whyUnfit(roster, snapshot);
   if (unfit !== null) return { ...state, waiting: about(subject, scalingUp(unfit)) };

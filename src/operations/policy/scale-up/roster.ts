@@ -40,8 +40,8 @@ export const memberNamed = (member: string | undefined, snapshot: ObjectSnapshot
 
 /** The members that have not joined yet, in the order of their turns. */
 export function newcomersIn(roster: Roster, snapshot: ObjectSnapshot): readonly Member[] {
-  const established = new Set(namesWith(roster, 'Joined', 'Balancing'));
-  return governedMembers(snapshot).filter(({ name }) => !established.has(name));
+  const hadTurn = new Set(namesWith(roster, 'Joined', 'Balancing', 'Abandoned'));
+  return governedMembers(snapshot).filter(({ name }) => !hadTurn.has(name));
 }
 
 /** Whether the scale-up has anything to do. It needs no query of the members. */
@@ -63,6 +63,7 @@ function standingOf(member: Member, before: Roster, snapshot: PolicySnapshot): S
   const { name, pod } = member;
   if (isBeginning(before) && whyUnhealthy(member, snapshot) === null) return 'Joined';
   const known = before.get(name);
+  if (known === 'Abandoned' && whyUnhealthy(member, snapshot) === null) return 'Joined';
   if (known === 'Balancing' && snapshot.spec.scaleUp?.rebalance !== true) return 'Joined';
   const claims = snapshot.scaleUp?.claims[name];
   if (known !== undefined || pod === null || claims === undefined) return known;

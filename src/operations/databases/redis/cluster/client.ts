@@ -13,6 +13,7 @@ import WRITES from '../writes.sh?raw' with { type: 'text' };
 import COMMANDS from './commands.sh?raw' with { type: 'text' };
 import { type Node, nodeOf } from './nodes.ts';
 import { type Cluster, lagOf } from './verdicts.ts';
+import WEIGH from './weigh.sh?raw' with { type: 'text' };
 
 const OBSERVE = `info=$(cli INFO) && printf '%s\\n' "$info" && cli CLUSTER INFO && cli CLUSTER NODES || exit`;
 
@@ -22,6 +23,13 @@ const BATCH_TIMEOUT_MS = 120_000;
 const peerOf = ({ members }: Session, { name }: Node) => members.find((member) => member.name === name)!;
 export const run = (session: Session, node: Node, ...words: readonly string[]): Promise<string> =>
   session.exec(peerOf(session, node), shell([...LOGIN, COMMANDS], ...words), { timeoutMs: BATCH_TIMEOUT_MS });
+
+export const weigh = (session: Session, node: Node, ...words: readonly (string | number)[]): Promise<string> =>
+  session.exec(peerOf(session, node), shell([...LOGIN, WEIGH], ...words.map(String)), { timeoutMs: BATCH_TIMEOUT_MS });
+
+/** A server without ACLs, or one that forbids the command, gives its error instead. All its peers give the same. */
+export const aclUsers = async (session: Session, node: Node): Promise<readonly string[]> =>
+  (await session.exec(peerOf(session, node), shell([...LOGIN, 'cli ACL USERS']))).match(/.+/g) ?? [];
 
 export function addressOf(session: Session, node: Node): string {
   const { podIP } = peerOf(session, node).pod.status;

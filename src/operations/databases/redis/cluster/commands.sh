@@ -1,5 +1,5 @@
 # shellcheck shell=sh disable=SC2154
-# Changes the cluster. The arguments take one of three forms: "failover", "reshard|fix POD-ADDRESS OPTION...", or a
+# Changes the cluster. The arguments are "failover", "reshard|fix POD-ADDRESS OPTION...", "functions POD-ADDRESS", or a
 # Redis command to run as it is.
 ok() { reply=$(cli "$@" 2>&1); case $reply in OK*) ;; *) echo "$1 $2: $reply" >&2; exit 1 ;; esac; }
 
@@ -21,5 +21,6 @@ case $1 in
     # `--cluster fix` asks for confirmation before it assigns slots that have no owner. Leave stdin empty, so that it
     # never assigns them.
     reply=$(cli --cluster "$command" "$address:$port" "$@" 2>&1 </dev/null) || { printf '%s\n' "$reply" | tail -n 3 >&2; exit 1; } ;;
+  functions) cli -h "$2" -D '' FUNCTION DUMP | ok -x FUNCTION RESTORE ;;
   *) ok "$@" ;;
 esac

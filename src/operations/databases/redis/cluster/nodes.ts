@@ -52,6 +52,8 @@ export interface Node extends Entry, Pick<Peer, 'name' | 'leaving' | 'outdated'>
   readonly service?: Service;
   readonly memory: ReturnType<typeof memoryIn>;
   readonly keys: number;
+  /** The number of its function libraries. */
+  readonly libraries: number;
   readonly dataBytes: number;
   /** The bytes left until maxmemory is reached; Infinity if there is no limit. */
   readonly freeBytes: number;
@@ -109,6 +111,7 @@ export function nodeOf(peer: Peer, text: string): Node | null {
     memory: memoryIn(info),
     service: serviceIn(info),
     keys: [...text.matchAll(/^db\d+:keys=(\d+)/gm)].reduce((sum, [, keys]) => sum + Number(keys), 0),
+    libraries: number('number_of_libraries'),
     dataBytes: number('used_memory_dataset'),
     freeBytes: number('maxmemory') === 0 ? Number.POSITIVE_INFINITY : number('maxmemory') - number('used_memory'),
   };

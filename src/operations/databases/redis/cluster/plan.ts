@@ -9,12 +9,13 @@ export type Move = { readonly why: Reason; readonly remaining?: number } & (
   | { readonly kind: 'failover'; readonly to: Node }
   | { readonly kind: 'replicate'; readonly replica: Node; readonly master: Node }
   | { readonly kind: 'reshard'; readonly from: Node; readonly to: Node; readonly slots: number }
+  | { readonly kind: 'functions'; readonly from: Node; readonly to: Node }
   | { readonly kind: 'meet'; readonly by: Node; readonly node: Node }
 );
 
 /** A scale-down must leave this many masters, so that a majority is left to vote for a failover if one fails. */
 const MIN_MASTERS = 3;
-const BATCH = { slots: 512, keys: 100_000, bytes: 256 * 2 ** 20 };
+export const BATCH = { slots: 512, keys: 100_000, bytes: 256 * 2 ** 20 };
 
 export const least = (nodes: readonly Node[], by: (node: Node) => number): Node | undefined =>
   nodes.toSorted((a, b) => by(a) - by(b))[0];
@@ -37,8 +38,8 @@ export function batchOf({ slots, keys, dataBytes }: Node): number {
 }
 
 /**
- * Whether `to` has enough free memory for this many of `from`'s slots. A master that reaches maxmemory evicts keys or
- * refuses writes.
+ * Whether `to` has enough free memory for this many of `from`'s slots, if they are of average size. `withinMemory`
+ * measures them before they move.
  */
 export const hasRoom = (to: Node, from: Node, slots: number): boolean =>
   to.freeBytes >= (from.dataBytes * slots) / from.slots;

@@ -9,6 +9,7 @@ import { DISCOVER } from '../login.ts';
 import { cluster as why } from '../reasons.ts';
 import { SAVE_BEFORE_STOP } from '../save-before-stop.ts';
 import { whyDiscarded, whyUnreadable } from '../template.ts';
+import { withinMemory, withSameUsers } from './batch.ts';
 import { addressOf, run, survey } from './client.ts';
 import { counts, interruptedMove, nextToBalance, nextToJoin } from './grow.ts';
 import { isAlone, isFailing, knows, masterOf, type Node } from './nodes.ts';
@@ -63,12 +64,15 @@ async function observe(session: Session): Promise<Record<string, Report>> {
   return Object.fromEntries(reports);
 }
 
-async function perform(session: Session, { nodes }: Cluster, move: Move | undefined): Promise<Step> {
-  if (move === undefined) return { done: true };
+async function perform(session: Session, { nodes }: Cluster, planned: Move | undefined): Promise<Step> {
+  if (planned === undefined) return { done: true };
+  const permitted = planned.kind === 'reshard' ? await withSameUsers(session, planned, nodes) : planned;
+  const move = permitted.kind === 'reshard' ? await withinMemory(session, permitted) : permitted;
   // Always run batches of slot moves in the same member, so that the script can detect a batch that is still running.
   const manager = nodes.find(({ leaving }) => !leaving)!;
   if (move.kind === 'failover') await run(session, move.to, 'failover');
   else if (move.kind === 'replicate') await run(session, move.replica, 'CLUSTER', 'REPLICATE', move.master.id);
+  else if (move.kind === 'functions') await run(session, move.to, 'functions', addressOf(session, move.from));
   else if (move.kind === 'fix') await run(session, manager, 'fix', addressOf(session, manager));
   else if (move.kind === 'reshard') {
     const options = ['--cluster-from', move.from.id, '--cluster-to', move.to.id, '--cluster-slots', `${move.slots}`];
@@ -108,7 +112,9 @@ const drain: Action = async (session, { member, state }) => {
 const cancelDrain: Action = async (session, { member, state }) => {
   const cluster = await survey(session);
   const layout = state === undefined ? undefined : (JSON.parse(state) as Layout);
-  return perform(session, cluster, nextToReturn(member, layout, cluster));
+  const step = await perform(session, cluster, nextToReturn(member, layout, cluster));
+  // A slot that no longer fits can stay where it is.
+  return step.why?.reason === 'SlotTooLarge' ? { done: true } : step;
 };
 
 /**
