@@ -49,7 +49,7 @@ async function stageFor(path: UpgradePath, { skip, onTestFinished }) {
 
 async function expectVersion(stage: Stage, sets: readonly string[], version: string, more = {}) {
   for (const set of sets) {
-    const { members } = (await stage.why(set)).data;
+    const members = (await stage.why(set)).data.members.filter(({ name }) => name.replace(/-\d+$/, '') === set);
     expect(new Set(members.map((each) => compare(each.version, version)))).toEqual(new Set([0]));
     expect(members).toMatchObject(members.map(() => more));
   }
@@ -98,9 +98,10 @@ describe.skipIf(!canRun)('an upgrade loses no write, and its way back works', { 
     // RabbitMQ's backup has no messages.
     if (name === 'rabbitmq') expect(ways).toEqual([]);
     else {
-      // The first backup is from before any member was upgraded.
-      const back = await goBack(stage, ways[0].command);
-      await retry('it has the former version', () => expectVersion(back, [results[0].name], from));
+      // Once the last StatefulSet has changed the data format, only a backup leads back. The first is the oldest.
+      const { name: set, wayBack } = results.find((each) => each.wayBack?.losesWrites) ?? results[0];
+      const back = await goBack(stage, wayBack.command);
+      await retry('it has the former version', () => expectVersion(back, [set], from));
       await retry('it has the former data', async () =>
         expect((await back.readAll()).map(Number)).toEqual(expect.arrayContaining(before)),
       );
