@@ -44,7 +44,10 @@ export function elasticsearchImage(version: string) {
 
 export function opensearchImage(version: string) {
   const program = fromConda(`opensearch=${version}`, 'opensearch');
-  const [home, javaHome] = ['libexec/opensearch', 'lib/jvm'].map((path) => program && join(program, '../..', path));
+  const home = program && join(program, '../../libexec/opensearch');
+  // OpenSearch 2 needs the security manager, which the JDK that comes with the package no longer has.
+  const java = version.startsWith('2.') ? fromConda('openjdk=21', 'java') : program;
+  const javaHome = java && join(java, '../../lib/jvm');
   if (home !== null) {
     // The package lacks this directory, and the server does not start without it.
     mkdirSync(join(home, 'plugins'), { recursive: true });
