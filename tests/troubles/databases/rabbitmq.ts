@@ -32,7 +32,8 @@ export const rabbitmq: Subject = {
   client: { adapter: adapterOf('rabbitmq'), packages: ['amqplib@0.10.9'], env: { PASSWORD, NO_STREAM: 'true' } },
   // A queue keeps the size that it was declared with, and a healthy cluster must be able to lose a node.
   async prepare(s) {
-    const settings = ', {<<"x-quorum-initial-group-size">>, long, 2}, {<<"x-delivery-limit">>, long, -1}';
+    // Each read returns the messages to the queue. RabbitMQ 3 would take -1, which means no limit in 4, literally.
+    const settings = ', {<<"x-quorum-initial-group-size">>, long, 2}, {<<"x-delivery-limit">>, long, 1000000}';
     await evaluate(s, 'rabbitmq-0', declaration('numbers', 'quorum', settings));
     await evaluate(
       s,
