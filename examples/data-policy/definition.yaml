@@ -604,7 +604,7 @@ spec:
                             description: The name of the pod.
                             type: string
                           state:
-                            description: Joining, Balancing (it is still to get its share of the data), Joined, or Away (its claims may hold stale data).
+                            description: Joining, Balancing (it is still to get its share of the data), Joined, Abandoned (its join was overridden), or Away (its claims may hold stale data).
                             type: string
                     action:
                       description: The action in progress. It waits while a member is disrupted.
