@@ -38,12 +38,14 @@ export function resultLines(result: Operations.ChangeResult): readonly string[] 
   if (!done && steps.length > 0) return planLines(result);
   const idle =
     operation === 'recreate' ? 'no immutable field differs, so apply the manifest as usual' : 'nothing is left to do';
+  const [what, consent] =
+    operation === 'rebuild' ? [', with anything that only the replica had', ' --accept only-copy'] : ['', ''];
   return [
     `sts/${name}: ${steps.length === 0 ? idle : `${operation} complete`}`,
     ...(leader === undefined ? [] : [`${leader} is the leader`]),
     ...restarts.map(({ member, seconds }) => `${member} was healthy again ${seconds} s after its eviction`),
-    ...(keptVolumes.length > 0 ? ['The old volumes are kept. To delete them:'] : []),
-    ...keptVolumes.map((kept) => `  perdure volumes release ${kept} -n ${namespace}`),
+    ...(keptVolumes.length > 0 ? [`The old volumes are kept. To delete them${what}:`] : []),
+    ...keptVolumes.map((kept) => `  perdure volumes release ${kept} -n ${namespace}${consent}`),
   ];
 }
 

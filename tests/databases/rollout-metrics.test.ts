@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { choosePort } from '../../src/cluster/free-port.ts';
+import { perdure } from '../rig/cli.ts';
 import { type Cluster, kubectl, startCluster } from '../rig/cluster.ts';
 import { readManifests } from '../rig/database.ts';
 import { Operated } from '../rig/databases/operated.ts';
@@ -84,6 +85,21 @@ describe.skipIf(!kubectl || !has('prometheus'))('a rollout that watches metrics'
     expect(await db.why()).toContain('above its limit of 3');
     await db.kube.ok(['rollout', 'undo', `sts/${SET}`]);
     await db.settled(3, OLD);
+  });
+
+  it('stops perdure upgrade after one member too, and lets it go back', async () => {
+    const where = ['--kubeconfig', cluster.kubeconfig, '-n', db.kube.namespace, '--no-backup', '--yes'];
+    const upgrade = (tag: string) => perdure('upgrade', `sts/${SET}`, `--image=example/${SET}:${tag}`, ...where);
+    const limit = (max: number) => {
+      const rollout = { analysis: { metrics: [{ ...ANALYSIS.metrics[0], max }] } };
+      return db.kube.ok(['patch', 'datapolicy', SET, '--type=merge', '-p', JSON.stringify({ spec: { rollout } })]);
+    };
+    await limit(0);
+    await expect(upgrade(NEW)).rejects.toThrow('above its limit of 0');
+    expect((await db.tags()).filter((tag) => tag === NEW)).toHaveLength(1);
+    await upgrade(OLD);
+    await db.settled(3, OLD);
+    await limit(ANALYSIS.metrics[0].max);
   });
 
   it('is held by a Prometheus that is down, while a drain goes through', async () => {

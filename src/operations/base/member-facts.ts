@@ -87,6 +87,8 @@ export interface SoleCopies {
   readonly errant?: boolean;
   /** A restart discards this data. */
   readonly volatile?: boolean;
+  /** Why there may be some, although none was counted. This keeps a member from being removed, but not from restarting. */
+  readonly doubt?: string;
 }
 
 export const soleCopiesOf = (names: readonly string[]): SoleCopies => ({

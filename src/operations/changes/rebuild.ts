@@ -1,9 +1,7 @@
 import { commandLine } from '../base/commands.ts';
 import type { OperationContext } from '../base/context.ts';
 import type { Member } from '../base/facts/set-facts.ts';
-import type { SetDataFacts } from '../base/member-facts.ts';
 import { listed } from '../base/text.ts';
-import { isRedundant } from '../custody/decide.ts';
 import { accepts, flagFor } from '../custody/risks.ts';
 import { bindingOf, successorOf } from '../custody/swap/bindings.ts';
 import { newSetId } from '../custody/swap/swap.ts';
@@ -72,13 +70,6 @@ function maySync(kept: VolumeSet, { name, pod }: Member, { claims = [] }: Rebuil
   return isRecent(kept, now) || isUnreadySince(kept, pod);
 }
 
-function whyUnproved(name: string, isLogical: boolean): string {
-  const doubt = isLogical
-    ? `${name} may have rows that no binary log records`
-    : `${name} is not known to follow the leader, and may have writes that the leader has lost`;
-  return `${doubt}. They stay on its old volumes, so releasing those needs ${flagFor('only-copy')}`;
-}
-
 async function plan(run: Run, view: View, options: RebuildOptions, earlier: ChangeState | undefined): Promise<Work> {
   const { snapshot, set } = view;
   const member = memberOf(snapshot.facts, options.member);
@@ -118,8 +109,6 @@ async function plan(run: Run, view: View, options: RebuildOptions, earlier: Chan
   await checkSwap(run, member, names);
   const [leader] = leadersOf(snapshot);
   const empty = { id: newSetId(run.context, 'new'), bindings };
-  const isProved = (data: SetDataFacts | undefined): boolean =>
-    !discard && isRedundant(name, data, seeder !== undefined);
   const swapIn = (within: Run, incoming: Incoming, judge: Judge = gate.judge): Promise<void> =>
     restartOnVolumes(within, {
       set,
@@ -127,7 +116,9 @@ async function plan(run: Run, view: View, options: RebuildOptions, earlier: Chan
       incoming,
       gate: { ...gate, judge },
       reason,
-      supersedes: ({ reading }) => typeof reading === 'object' && isProved(reading.data),
+      // The new volumes get the leader's data, and no copy of the old ones. Those may have files beside the database, writes
+      // that no log records, or writes that the leader has lost and since overtaken.
+      supersedes: () => false,
     });
   const step: Step = {
     name: 'rebuild',
@@ -140,8 +131,8 @@ async function plan(run: Run, view: View, options: RebuildOptions, earlier: Chan
     : { steps: [step], risks: [load] };
   const risks = [
     ...(discard ? [`whatever only ${name} has will be missing from the database`] : []),
-    ...(discard || isProved(snapshot.data ?? undefined) ? [] : [whyUnproved(name, seeder !== undefined)]),
     `any damage in the files of ${leader} is copied too, so check its tables before you release the old volumes`,
+    `only the old volumes will have any other files or unlogged writes of ${name}, so releasing them needs ${flagFor('only-copy')}`,
     KEEPS_VOLUMES,
   ];
   return inSequence(stop, copy, { steps: [], risks, volumeSets: 1 });

@@ -7,6 +7,9 @@ import type { Run } from './change.ts';
 const TIMEOUT_MS = 15 * 60_000;
 const [FIRST_PAUSE_MS, LONGEST_PAUSE_MS] = [100, 3000];
 
+export const timeoutOf = ({ options }: { readonly options: Pick<Run['options'], 'timeoutMs'> }): number =>
+  options.timeoutMs ?? TIMEOUT_MS;
+
 const isTransient = (error: unknown): boolean =>
   error instanceof StatusError
     ? error.code >= 500 || [409, 429].includes(error.code)
@@ -20,7 +23,7 @@ export async function waitUntil(
   { context, options }: Pick<Run, 'context'> & { readonly options: Pick<Run['options'], 'timeoutMs'> },
   what: string,
   obstacle: () => Promise<string | null>,
-  withinMs = options.timeoutMs ?? TIMEOUT_MS,
+  withinMs = timeoutOf({ options }),
 ): Promise<void> {
   const began = context.clock.monotonic();
   for (let shown = ''; ; ) {

@@ -7,7 +7,6 @@ import {
   confirmed,
   converted,
   evidenceIn,
-  isRedundant,
   mayDestroy,
   upholdsProofs,
   withoutSupport,
@@ -181,13 +180,4 @@ it.each([
 
 it('takes no birth time as evidence where stat reports none', () => {
   for (const none of ['0', '?', 'W']) expect(hasMostOf(sampleIn(`1 ${none} /a`), sampleIn(`2 ${none} /a`))).toBe(false);
-});
-
-it.each([
-  ['follows the leader', { receiving: true }, false, true],
-  ['has lost its link', { receiving: false }, false, false],
-  ['follows by replaying rows', { receiving: true }, true, false],
-])('a replica that %s: %j, logical: %s, redundant: %s', (_, link, isLogical, expected) => {
-  const replica = leader(DATA, { name: 'db-1', role: 'follower', link: { known: true, value: link } });
-  expect(isRedundant('db-1', { members: [leader(DATA), replica] }, isLogical)).toBe(expected);
 });

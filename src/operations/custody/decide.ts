@@ -246,24 +246,15 @@ function isUnconfirmed({ successor, volumes: states }: Ledger, { volumes }: Obse
 }
 
 /** A disconnected follower counts, because a leader that lost writes soon passes its position again. */
-const mayBeDisconnected = ({ role, link }: MemberFacts): boolean =>
-  role === 'follower' && link !== undefined && !(link.known && link.value.receiving);
-
 function mayHoldLostData({ history, reading }: Observation): boolean {
   if (typeof history === 'string' || recordsLoss(history)) return true;
   if (typeof reading === 'string' || reading.data === undefined) return false;
-  const own = reading.data.members.filter(({ name }) => setNameOf(name) === reading.set.metadata.name);
-  return Boolean(disagreementIn(reading.data)) || own.some(mayBeDisconnected);
-}
-
-/**
- * Whether a new copy of the leader is known to have all the data of this replica. A replica that replays statements or
- * rows (`isLogical`) never gives that evidence: it goes on replicating beside data that no log has.
- */
-export function isRedundant(name: string, data: SetDataFacts | undefined, isLogical: boolean): boolean {
-  const replica = data?.members.find((each) => each.name === name);
-  if (data === undefined || replica === undefined || !responds(replica) || isLogical) return false;
-  return isEmpty(replica) || !(mayBeDisconnected(replica) || disagreementIn(data));
+  const mayBeDisconnected = ({ name, role, link }: MemberFacts): boolean =>
+    role === 'follower' &&
+    link !== undefined &&
+    !(link.known && link.value.receiving) &&
+    setNameOf(name) === reading.set.metadata.name;
+  return Boolean(disagreementIn(reading.data)) || reading.data.members.some(mayBeDisconnected);
 }
 
 /**

@@ -1,4 +1,5 @@
 // Judges the health of one member from all members' reports. The DataPolicy's checks and assess.ts both use this.
+import { unknown } from '../base/fact.ts';
 import type { MemberFacts, SetDataFacts } from '../base/member-facts.ts';
 import type { Reason } from '../base/reason.ts';
 import { shortened } from '../base/text.ts';
@@ -98,6 +99,12 @@ export function whyNotWritable(report: MemberFacts): Reason | null {
 
 export const isPartlyReadOnly = ({ writes }: MemberFacts): boolean =>
   writes?.known === true && writes.value.partial === true;
+
+/** Like `whyUnique`, for a member whose data is about to be given up. A doubt then counts as unknown. */
+export function whyMayBeUnique(report: MemberFacts): Reason | null {
+  const { doubt } = report.soleCopies?.known ? report.soleCopies.value : {};
+  return whyUnique(report) ?? (doubt === undefined ? null : factUnknown(report, 'soleCopies', unknown(doubt)));
+}
 
 /**
  * Describes the data that only this member holds. Null if there is no such data, or if the profile does not report it.

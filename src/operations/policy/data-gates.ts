@@ -7,7 +7,14 @@ import type { Reason } from '../base/reason.ts';
 import { shortened } from '../base/text.ts';
 import { PROFILE_ANNOTATION } from '../databases/profile.ts';
 import { NOT_RUNNING } from '../members/facts.ts';
-import { isPartlyReadOnly, whyNotFollowing, whyNotWritable, whySplit, whyUnique } from '../members/health.ts';
+import {
+  isPartlyReadOnly,
+  whyMayBeUnique,
+  whyNotFollowing,
+  whyNotWritable,
+  whySplit,
+  whyUnique,
+} from '../members/health.ts';
 import { whyDataLost } from '../members/history.ts';
 import { isEmpty, newestTerm, whyDiverged } from '../members/lineage.ts';
 import { whyCommitsNeed, whyRestartDiscards, whyStateIsKept } from '../members/may-stop.ts';
@@ -165,7 +172,7 @@ function whyUnproven(report: MemberFacts, data: SetDataFacts, snapshot: PolicySn
     return trouble.MemberTermOutdated({ member, term, latestTerm });
   const mayPersist = persistent !== undefined && persistent !== false && !snapshot.spec.allowDataLoss;
   if (mayPersist && !remaining.some((each) => each.persistent === true)) return gate.LastPersistentCopy({});
-  return whyNotFollowing(report, data) ?? whyUnique(report);
+  return whyNotFollowing(report, data) ?? whyMayBeUnique(report);
 }
 
 /**

@@ -44,7 +44,7 @@ export function needsAnswers(snapshot: ObjectSnapshot): boolean {
   if (isStopped(snapshot)) return status.permit !== undefined;
   const isDue = outdatedOf(facts).length + facts.condemned.length > 0 || status.afterRolloutDue === true;
   const isUnderWay = (status.permit ?? status.action ?? status.restart) !== undefined;
-  const isRolling = !spec.paused && !facts.onDelete && (isDue || status.analysis !== undefined);
+  const isRolling = !spec.paused && ((isDue && !facts.onDelete) || status.analysis !== undefined);
   return isUnderWay || isRolling || isScaleUpDue(snapshot) || isRenewalDue(snapshot);
 }
 
@@ -64,10 +64,11 @@ function decideOnMembers(snapshot: PolicySnapshot): Decision {
   const { overrideUsed: endsAction, events, ...ongoing } = checkAction(snapshot, state.permit);
   const judged = checkAnalysis(snapshot);
   const overrideUsed = endsAction ?? judged.overrideUsed;
-  const isIdle = (ongoing.permit ?? ongoing.action ?? snapshot.status.restart) === undefined;
+  const beginsAnalysis = judged.analysis !== undefined && judged.why === undefined;
+  const isIdle = (ongoing.permit ?? ongoing.action ?? snapshot.status.restart) === undefined && !beginsAnalysis;
   const base: DecisionBase = {
     ...ongoing,
-    ...(snapshot.status.analysis && { analysis: judged.analysis ?? null }),
+    ...((snapshot.status.analysis ?? judged.analysis) && { analysis: judged.analysis ?? null }),
     events: [...events, ...state.events, ...judged.events],
     ...(isIdle ? {} : { requeueMs: requeueMs(ongoing.permit, snapshot) }),
   };
@@ -152,7 +153,8 @@ function nextStep(snapshot: PolicySnapshot, state: PermitState, judged: Analysis
     const why = about(member, progress.DataNotPutBack({ member, path }), overrideCommand(snapshot, ACCEPT_DATA));
     return { ...idle, phase: 'Held', why };
   }
-  if (facts.onDelete) return { ...idle, phase: 'Held', why: ofSet(whyOnDelete(facts)) };
+  if (facts.onDelete)
+    return { why: ofSet(whyOnDelete(facts)), ...(awaitAnalysis(judged, snapshot, idle) ?? idle), phase: 'Held' };
   if (spec.paused) return { ...idle, phase: 'Paused', why: ofSet(progress.Paused({})) };
   if (!isObserved(facts)) {
     const why = status.message === undefined ? ofSet(progress.StatefulSetNotObserved({})) : undefined;

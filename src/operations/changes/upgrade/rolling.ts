@@ -25,6 +25,7 @@ import { setsOf } from '../set/replace.ts';
 import { waitUntil } from '../wait.ts';
 import { finalize } from './finalize.ts';
 import { stillFit } from './fitness.ts';
+import { untilMetricsPass } from './metrics.ts';
 import { allSets } from './session.ts';
 import { type RolloutRecord, withImage } from './template.ts';
 
@@ -95,6 +96,7 @@ const reverted = ({ options }: Run): OperationError =>
   );
 
 async function upgradeMember(run: Run, name: string, target: Target): Promise<void> {
+  await untilMetricsPass(run);
   const { snapshot } = await look(run, { query: false });
   if (dataImage(snapshot.facts.set, snapshot) !== target.image) throw reverted(run);
   await restart(run, name, { set: snapshot.facts.set });
@@ -233,6 +235,7 @@ export async function planRollout(
         if (!within.restarts.some(({ member }) => member === each.name)) await untilSteady(within, each.name);
         await confirmUpgraded(within, each.name, target);
       }
+      await untilMetricsPass(within);
       if (hasAction(snapshot.profile, 'afterRollout')) await afterRollout(within);
     },
   };

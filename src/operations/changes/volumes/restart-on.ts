@@ -1,7 +1,6 @@
 import type { KubeObject } from '../../../schema/object.ts';
 import { OperationError } from '../../base/context.ts';
 import { observe } from '../../custody/custodian.ts';
-import type { Observation } from '../../custody/decide.ts';
 import { readLedger } from '../../custody/ledger.ts';
 import { commandFor, setName, type VolumeSet } from '../../custody/swap/volume-set.ts';
 import { health } from '../../policy/reasons.ts';
@@ -22,11 +21,8 @@ interface Exchange {
   readonly incoming: Incoming;
   /** Why the volumes are replaced. This text is recorded with the old volumes, which are kept. */
   readonly reason: string;
-  /**
-   * Whether the incoming volumes have all the data of the present ones, which can then be released. Asked at the swap,
-   * with the database as it was before the stop.
-   */
-  supersedes(found: Observation): boolean;
+  /** Whether the incoming volumes have all the data of the present ones, which can then be released. Asked at the swap. */
+  supersedes(): boolean;
   readonly gate?: Gate;
 }
 
@@ -80,7 +76,7 @@ export async function restartOnVolumes(
   );
   await restart(run, member, { ...gate, getsVolumes: true }, async () => {
     await beforeSwap?.();
-    kept = await swapMember(run, set, member, incoming, { reason, supersedes: supersedes(found), found });
+    kept = await swapMember(run, set, member, incoming, { reason, supersedes: supersedes(), found });
     await afterSwap?.();
   }).catch(async (error: Error) => {
     if (!kept?.bindings.some(({ volume }) => volume)) throw error;

@@ -52,6 +52,8 @@ export const cluster = reasons({
   SlotTooLarge: (p: { slot: number; bytes: number; master: string }) =>
     `slot ${p.slot} has ${p.bytes} bytes, which ${p.master} cannot take within its maxmemory. Raise it`,
   CopyingFunctions: (p: { master: string }) => `copying the function libraries to ${p.master}`,
+  FunctionsMissing: (p: { master: string; from: string; libraries: string[] }) =>
+    `${p.master} lacks the function libraries ${p.libraries.join(', ')} of ${p.from}, whose slots it is to take. Load them`,
   UsersMissing: (p: { member: string; users: string[] }) =>
     `${p.member} lacks the ACL users ${p.users.join(', ')}, so their clients would lose the slots that move to it. Create them`,
   FillingShards: (p: { slots: number }) => `${p.slots} slots are still to be moved to the new shards`,

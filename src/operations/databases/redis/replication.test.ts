@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { whyMayBeUnique } from '../../members/health.ts';
 import { derive } from './replication.ts';
 
 it('keeps the members whose roles a restart would swap back', () => {
@@ -35,4 +36,18 @@ it.each([
     (info, n) => ({ peer: { name: `r-${n}`, pod: {}, container: {} }, answers: [`${info}\n`] }),
   );
   expect(derive(all[0], all).notices?.map(({ why }) => why.reason)).toEqual(expected);
+});
+
+it.each([
+  ['an idle master', 0, 150, 'SoleCopies'],
+  ['a master whose writes could explain them', 5000, 150, 'FactUnknown'],
+  ['a busy master', 5000, 100, undefined],
+])('judges the keys of a replica beside %s', (_, gap, keys, expected) => {
+  const own = [`role:master\ndb0:keys=100,expires=0`, `role:slave\nslave_read_only:1\ndb0:keys=${keys},expires=0`];
+  const all = own.map((info, n) => ({
+    peer: { name: `r-${n}`, pod: {}, container: {} },
+    answers: [`${info}\nmaster_replid:a\nmaster_repl_offset:${9000 + n * gap}\n`],
+  }));
+  const soleCopies = { known: true, value: derive(all[1], all).soleCopies };
+  expect(whyMayBeUnique({ name: 'r-1', soleCopies })?.reason).toBe(expected);
 });

@@ -139,6 +139,7 @@ function localKeysOf(info: Info, servers: readonly Server[]): SoleCopies {
   return {
     ...soleCopiesOf(isWritable ? ['any keys that were written to it (replica-read-only is off)'] : []),
     volatile: true,
+    ...(excess > 0 && { doubt: `it has ${counted(excess, 'key')} more than its master, which is being written to` }),
   };
 }
 

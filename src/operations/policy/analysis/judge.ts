@@ -10,6 +10,7 @@ import { about, metrics, type Statement } from '../reasons.ts';
 import { focusOn } from '../sets.ts';
 import { isObserved, type PolicySnapshot, whyUnhealthy } from '../snapshot.ts';
 import type { Sample } from './prometheus.ts';
+import { analysisOfUpgrade } from './upgrade.ts';
 
 /** `ages` has the seconds since the newest sample that the query reads, for each pod. */
 export type Measurement =
@@ -117,7 +118,7 @@ export function checkAnalysis(snapshot: PolicySnapshot): AnalysisState {
   const { status, spec, now, override } = snapshot;
   const [stored, subject] = [status.analysis, subjectOf(snapshot)];
   if (stored === undefined || subject === undefined || spec.analysis === undefined)
-    return { analysis: undefined, events: [] };
+    return { analysis: analysisOfUpgrade(snapshot), events: [] };
   const { member, breach } = stored;
   if (override === SKIP_ANALYSIS)
     return { analysis: undefined, events: [about(member, metrics.AnalysisOverridden({ member }))], overrideUsed: true };

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { SeededRandom } from '../../../../simulator/time/seeded-random.ts';
-import { figuresIn, withinMemory, withSameUsers } from './batch.ts';
+import { figuresIn, withinMemory, withSameFunctions, withSameUsers } from './batch.ts';
 
 const SLOTS = 64;
 const sum = (numbers) => numbers.reduce((total, each) => total + each, 0);
@@ -57,4 +57,16 @@ it('gives no slot to a shard whose replica lacks an ACL user', async () => {
     member: 'replica',
     users: ['app'],
   });
+});
+
+it.each([
+  [[], [], 'reshard'],
+  [['a'], [], 'functions'],
+  [['a'], ['a', 'b'], 'reshard'],
+  [['a', 'b'], ['a'], 'blocked'],
+])('with the libraries %j on the source and %j on the target, the next step is %s', async (source, target, kind) => {
+  const names = { from: source, to: target };
+  const exec = async ({ name }) => names[name].map((each) => `library_name\n${each}\nengine\nLUA\n`).join('');
+  const [from, to] = ['from', 'to'].map((name) => ({ name, libraries: names[name].length }));
+  expect((await withSameFunctions({ members, exec }, { kind: 'reshard', from, to })).kind).toBe(kind);
 });

@@ -1,8 +1,7 @@
-// Fits a planned batch of slots to the master that receives it. The plan knows only averages, but a hash tag can put most
-// of a master's data into one slot, and a master that reaches maxmemory evicts keys.
+// Checks a planned batch of slots against the master that receives it, which must be able to hold and serve them.
 import type { Session } from '../../driver.ts';
 import { cluster as why } from '../reasons.ts';
-import { aclUsers, weigh } from './client.ts';
+import { aclUsers, libraryNames, weigh } from './client.ts';
 import type { Node } from './nodes.ts';
 import { BATCH, type Move, shardOf } from './plan.ts';
 
@@ -61,7 +60,10 @@ async function bytesOfSlots(session: Session, { from, slots: count }: Reshard): 
   return measured.map((sizes, index) => sumOf(sizes) * Math.max(1, keys[index]! / Math.max(1, sizes.length)));
 }
 
-/** Shortens the batch to the slots that fit, or blocks it if the first does not. */
+/**
+ * Shortens the batch to the slots that fit, or blocks it if the first does not. The plan knows only averages, but a hash
+ * tag can put most of a master's data into one slot, and a master that reaches maxmemory evicts keys.
+ */
 export async function withinMemory(session: Session, move: Reshard): Promise<Move> {
   const { from, to } = move;
   if (from.keys === 0 || HEADROOM * from.memory.used <= to.freeBytes) return move;
@@ -81,5 +83,24 @@ export async function withSameUsers(session: Session, move: Reshard, nodes: read
     const users = needed.filter((user) => !present.includes(user));
     if (users.length > 0) return { kind: 'blocked', why: why.UsersMissing({ member: node.name, users }) };
   }
+  return move;
+}
+
+/** Function libraries do not move with slots. They are copied to a master without any, and never overwritten. */
+export async function withSameFunctions(session: Session, move: Reshard): Promise<Move> {
+  const { from, to } = move;
+  if (from.libraries === 0) return move;
+  if (to.libraries === 0) return { kind: 'functions', from, to, why: why.CopyingFunctions({ master: to.name }) };
+  const [needed, present] = await Promise.all([libraryNames(session, from), libraryNames(session, to)]);
+  const libraries = needed.filter((name) => !present.includes(name));
+  if (libraries.length === 0) return move;
+  return { kind: 'blocked', why: why.FunctionsMissing({ master: to.name, from: from.name, libraries }) };
+}
+
+/** Returns the batch that may move now, or what must happen first. */
+export async function checkedBatch(session: Session, planned: Reshard, nodes: readonly Node[]): Promise<Move> {
+  let move: Move = planned;
+  for (const check of [withSameUsers, withSameFunctions, withinMemory])
+    if (move.kind === 'reshard') move = await check(session, move, nodes);
   return move;
 }

@@ -1,6 +1,7 @@
 // Queries and commands for the members of a Redis Cluster.
 
 import { unless } from '../../../base/member-facts.ts';
+import { shortened } from '../../../base/text.ts';
 import { askEach, type Report, type Session } from '../../driver.ts';
 import { shell } from '../../shell/script.ts';
 import { CONVENTIONS } from '../images.ts';
@@ -30,6 +31,13 @@ export const weigh = (session: Session, node: Node, ...words: readonly (string |
 /** A server without ACLs, or one that forbids the command, gives its error instead. All its peers give the same. */
 export const aclUsers = async (session: Session, node: Node): Promise<readonly string[]> =>
   (await session.exec(peerOf(session, node), shell([...LOGIN, 'cli ACL USERS']))).match(/.+/g) ?? [];
+
+export async function libraryNames(session: Session, node: Node): Promise<readonly string[]> {
+  const listed = await session.exec(peerOf(session, node), shell([...LOGIN, 'cli FUNCTION LIST']));
+  const names = [...listed.matchAll(/^library_name\n(\w+)\nengine$/gm)].map(([, name = '']) => name);
+  if (names.length < node.libraries) throw new Error(`${node.name} does not list its functions: ${shortened(listed)}`);
+  return names;
+}
 
 export function addressOf(session: Session, node: Node): string {
   const { podIP } = peerOf(session, node).pod.status;

@@ -276,12 +276,6 @@ describe('a scale-up', () => {
     expect(balance([4096, 4096, 4096, '>0', '>1', '>2', 4096, '>6'])).toBeUndefined();
   });
 
-  it('copies the functions before the first slot', () => {
-    const layout = [...THREE, 0, '>6'];
-    expect(balance(layout, { 1: { libraries: 2 } })).toBe('functions CopyingFunctions');
-    expect(balance(layout, { 1: { libraries: 2 }, 6: { libraries: 2 } })).toBe('512 slots db-1 > db-6');
-  });
-
   it('keeps within its rate and maxmemory, and finishes only its own interrupted move', () => {
     const layout = [...THREE, 0, '>6'];
     expect(balance(layout, { 1: { dataBytes: 5462_000 } }, 10_000)).toBe('10 slots db-1 > db-6');

@@ -84,8 +84,6 @@ export function nextToBalance(newMembers: readonly string[], cluster: Cluster, m
   const share = Math.floor(SLOTS / new Set([...mastersIn(nodes), ...targets]).size);
   const [to, from] = [least(targets, ({ slots }) => slots), least(mastersIn(nodes), ({ slots }) => -slots)];
   if (to === undefined || from === undefined || to.slots >= share) return undefined;
-  if (from.libraries > 0 && to.libraries === 0)
-    return { kind: 'functions', from, to, why: why.CopyingFunctions({ master: to.name }) };
   const affordable = Math.max(1, Math.floor((from.slots * maxBytes) / from.dataBytes));
   const slots = Math.min(share - to.slots, from.slots - share, batchOf(from), affordable);
   if (!hasRoom(to, from, slots)) return { kind: 'blocked', why: why.NewShardFull({ master: to.name }) };

@@ -9,7 +9,7 @@ import { DISCOVER } from '../login.ts';
 import { cluster as why } from '../reasons.ts';
 import { SAVE_BEFORE_STOP } from '../save-before-stop.ts';
 import { whyDiscarded, whyUnreadable } from '../template.ts';
-import { withinMemory, withSameUsers } from './batch.ts';
+import { checkedBatch } from './batch.ts';
 import { addressOf, run, survey } from './client.ts';
 import { counts, interruptedMove, nextToBalance, nextToJoin } from './grow.ts';
 import { isAlone, isFailing, knows, masterOf, type Node } from './nodes.ts';
@@ -66,8 +66,7 @@ async function observe(session: Session): Promise<Record<string, Report>> {
 
 async function perform(session: Session, { nodes }: Cluster, planned: Move | undefined): Promise<Step> {
   if (planned === undefined) return { done: true };
-  const permitted = planned.kind === 'reshard' ? await withSameUsers(session, planned, nodes) : planned;
-  const move = permitted.kind === 'reshard' ? await withinMemory(session, permitted) : permitted;
+  const move = planned.kind === 'reshard' ? await checkedBatch(session, planned, nodes) : planned;
   // Always run batches of slot moves in the same member, so that the script can detect a batch that is still running.
   const manager = nodes.find(({ leaving }) => !leaving)!;
   if (move.kind === 'failover') await run(session, move.to, 'failover');
