@@ -2,12 +2,13 @@
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, rmdirSync, utimesSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { ENGINES } from '../../src/operations/accounts/engines.ts';
 import { parseReport } from '../../src/operations/accounts/reports.ts';
 import { runScripts } from '../../src/operations/accounts/script.ts';
 import { inEachDatabase } from '../../src/operations/databases/postgresql/backup.ts';
+import { TLS } from '../../src/operations/databases/postgresql/tls.ts';
 import { ANALYZE_SQL, DEDUPLICATED_SQL } from '../../src/operations/databases/postgresql/upgrade/converter.ts';
 import { logicalObjections, whyProgressIsLost } from '../../src/operations/databases/postgresql/upgrade/logical.ts';
 import { objectsInTheWay, SKIPPED_SQL } from '../../src/operations/databases/postgresql/upgrade/rejected.ts';
@@ -29,6 +30,15 @@ describe.skipIf(!existsSync(PROGRAM))('PostgreSQL', () => {
     await server.initialize();
   });
   afterAll(() => server?.remove());
+
+  it('reloads for a certificate only if that applies no staged setting', () => {
+    const reload = () => TLS.reload({ exec: (_, command) => String(server.run(command)) });
+    const file = `${server.data}/postgresql.auto.conf`;
+    expect(reload()).toContain('true');
+    utimesSync(file, new Date(), new Date(Date.now() + 60_000));
+    onTestFinished(() => utimesSync(file, new Date(0), new Date(0)));
+    expect(reload).toThrow('postgresql.auto.conf was edited');
+  });
 
   describe('with an index on a function that calls another without its schema', () => {
     beforeEach(() => {

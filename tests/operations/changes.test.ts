@@ -842,10 +842,10 @@ it('takes the empty volume back from a replica that starts as a second leader', 
   await expect(run(releaseVolumes, { name })).rejects.toThrow('may have data');
 });
 
-it('releases what a rebuild has discarded only by force', async () => {
+it('releases the volume that a rebuild has replaced only by force', async () => {
   await install(LEDGER);
   await cluster.advance(600_000);
-  const [name] = (await run(rebuild, { member: '1', discard: true })).keptVolumes;
+  const [name] = (await run(rebuild, { member: '1' })).keptVolumes;
   expect((await cluster.explain('sts/db', namespace)).findings.map(({ reason }) => reason)).not.toContain(
     'MemberClaimRecreated',
   );
@@ -1153,15 +1153,20 @@ describe('after a run that failed', () => {
       streams.output.write(await edit(output, await context.client.get(here(PODS), pod), context.client));
     })(context);
 
+  const delayed = (output) => output.replace('"delayed":false', '"delayed":true');
+  const withOwnSlot = (output, { metadata }) =>
+    metadata.name === 'db-1' ? output.replace('"slots":[', '"slots":[{"name":"cdc","bytes":0,"unique":true}') : output;
+
   it.each([
     ['replica-data', 'db-1 is paused or delayed', { replicas: 2 }, {}],
+    ['replica-data', 'logical replication slot cdc', { replicas: 2 }, {}, withOwnSlot],
     [
       'replication-progress',
       'position of replication origin pgl,',
       { replicas: 1 },
       { origins: ['replication origin pgl'] },
     ],
-  ])('a major upgrade needs --accept %s', async (risk, message, settings, server) => {
+  ])('a major upgrade needs --accept %s', async (risk, message, settings, server, edit = delayed) => {
     await install({ ...POSTGRES, ...settings });
     const members = (context) =>
       intercepted(async (call, verb, [{ command }, streams]) => {
@@ -1176,7 +1181,7 @@ describe('after a run that failed', () => {
         const receipt = ['exit 0', 'copied', `size 0 ${answer.length}`, `sha256 ${hash('sha256', answer)}`];
         streams.errors.write(receipt.map((line) => `${tag} ${line}\n`).join(''));
         await new Promise((resolve) => context.clock.setTimer(100, resolve));
-      })(asPostgres((output) => output.replace('"delayed":false', '"delayed":true'))(context));
+      })(asPostgres(edit)(context));
     const plan = (accept) => run(upgrade, { image: 'postgres:18.1', store: false, dryRun: true, accept }, members);
     await expect(plan([])).rejects.toThrow(new RegExp(`^nothing was changed.*${message}.*--accept ${risk}`));
     expect(await plan([risk]).then(JSON.stringify, String)).not.toContain(`--accept ${risk}`);
