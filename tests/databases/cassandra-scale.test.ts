@@ -5,7 +5,9 @@ import type { TrialSet } from '../rig/trials/trial-set.ts';
 import { adapterOf } from '../rig/writer.ts';
 
 const SET = 'cassandra-a';
-const BALLAST = 'du -ck /var/lib/cassandra/data/shop/ballast-*/*-Data.db | tail -n 1 | cut -f 1';
+/** A compaction drops the rows that were written twice, and keeps those that only a cleanup drops. */
+const BALLAST =
+  'nodetool compact shop ballast; du -ck /var/lib/cassandra/data/shop/ballast-*/*-Data.db | tail -n 1 | cut -f 1';
 const names = async (t: TrialSet): Promise<string[]> => (await t.pods()).map(({ metadata }) => metadata.name);
 
 describeScaling({

@@ -8,7 +8,7 @@ const SCHEMA = [
   'CREATE TABLE IF NOT EXISTS shop.orders (n int PRIMARY KEY)',
   'CREATE TABLE IF NOT EXISTS shop.ballast (n int PRIMARY KEY, bytes blob)',
 ];
-let [client, isPrepared] = [undefined, false];
+let [client, prepared] = [undefined, undefined];
 
 /** Pods come back with new addresses, so a client that fails is replaced. */
 async function using(work) {
@@ -34,7 +34,6 @@ async function prepare(session) {
     await session.execute('INSERT INTO shop.ballast (n, bytes) VALUES (?, ?)', [n, randomBytes(100_000)], {
       prepare: true,
     });
-  isPrepared = true;
 }
 
 export const execute = (statement) => using(async (session) => void (await session.execute(statement)));
@@ -43,7 +42,12 @@ export const execute = (statement) => using(async (session) => void (await sessi
 export const write = (n) =>
   using(async (session) => {
     if (process.env.MARKS) return execute(`INSERT INTO shop.orders (n, mark) VALUES (${n}, '<write ${n}>')`);
-    if (!isPrepared) await prepare(session);
+    // A write that times out leaves the ballast loading, and the next must not load it again.
+    prepared ??= prepare(session).catch((error) => {
+      prepared = undefined;
+      throw error;
+    });
+    await prepared;
     await session.execute(`INSERT INTO shop.orders (n) VALUES (${n})`);
   });
 
