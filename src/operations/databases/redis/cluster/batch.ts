@@ -11,7 +11,7 @@ type Reshard = Extract<Move, { readonly kind: 'reshard' }>;
 const HEADROOM = 1.25;
 
 /** `--cluster reshard` takes the lowest slots of its source. */
-export const firstSlots = ({ ranges }: Pick<Node, 'ranges'>, count: number): readonly number[] =>
+const firstSlots = ({ ranges }: Pick<Node, 'ranges'>, count: number): readonly number[] =>
   ranges
     .map((range) => range.split('-').map(Number))
     .flatMap(([from = 0, to = from]) => Array.from({ length: to - from + 1 }, (_, index) => from + index))
