@@ -210,8 +210,9 @@ async function expectWhole(members = Object.keys(acknowledged)) {
   expect([mostDown <= 1, cluster.doubles], namespace).toEqual([true, []]);
 }
 
-async function expectTidy() {
-  for (const { name } of await run(listKeptVolumes)) await run(releaseVolumes, { name, force: name.endsWith('-new') });
+async function expectTidy({ isRebuilt = false } = {}) {
+  for (const { name } of await run(listKeptVolumes))
+    await run(releaseVolumes, { name, force: isRebuilt || name.endsWith('-new') });
   await cluster.advance(5000);
   const members = Object.keys(acknowledged);
   const volumes = (await cluster.client.list(VOLUMES)).items.filter(
@@ -303,7 +304,7 @@ describe('killed after any write, a second run finishes', { timeout: 1_200_000 }
       await expectWhole(operation === rebuild ? ['db-0', 'db-2'] : undefined);
       if (operation === rebuild || operation === move)
         expect(await run(listKeptVolumes), `write ${count}`).toMatchObject([{ state: 'Kept' }]);
-      await expectTidy();
+      await expectTidy({ isRebuilt: operation === rebuild });
       await expectApplies({ ...from, ...after });
       expect([
         await fields(({ status }) => status.capacity.storage),
