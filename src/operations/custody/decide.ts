@@ -210,7 +210,7 @@ const namesIn = (exchanges: readonly Exchange[], side: 'from' | 'to'): readonly 
   exchanges.flatMap((each) => each[side] ?? []);
 
 /**
- * Before a member gets verified copies of its volumes, or empty ones that it fills from a leader with all its data.
+ * Before a member gets volumes that have all the data of its present ones, such as verified copies.
  * `found` is the database before the member stopped.
  */
 export function beforeCopying(given: Ledger, exchanges: readonly Exchange[], found: Observation | undefined): Ledger {

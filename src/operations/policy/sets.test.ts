@@ -2,7 +2,12 @@ import { expect, it } from 'vitest';
 import { activeSet } from './sets.ts';
 
 const settled = (name, replicas) => ({
-  ...{ name, replicas, members: [], condemned: [], currentRevision: name, updateRevision: name },
+  name,
+  replicas,
+  members: [],
+  condemned: [],
+  currentRevision: name,
+  updateRevision: name,
   set: { metadata: { name, generation: 1 }, spec: {}, status: { observedGeneration: 1 } },
 });
 

@@ -12,6 +12,7 @@ export async function untilMetricsPass(run: Run): Promise<void> {
   if (paused) return run.context.warn('the DataPolicy is paused, so it judges no metrics');
   const obstacle = async (): Promise<string | null> => {
     const { snapshot } = await look(run, { query: false });
+    if (snapshot.spec.paused) return 'the DataPolicy was paused before its verdict';
     if (!isObserved(snapshot.facts)) return 'the StatefulSet controller has not seen the new image';
     const { revision, member } = analysisOfUpgrade(snapshot) ?? {};
     if (member === undefined) return null;

@@ -5,10 +5,8 @@ import { withPod } from '../../../backup/restore/isolation.ts';
 import { stopLoader } from '../../../backup/restore/load.ts';
 import type { DatabaseRun, Run as Restore } from '../../../backup/restore/run.ts';
 import { commandLine } from '../../../base/commands.ts';
-import type { MemberFacts } from '../../../base/member-facts.ts';
 import type { StatefulSet } from '../../../base/observed.ts';
 import { nullIfMissing } from '../../../base/reads.ts';
-import type { Reason } from '../../../base/reason.ts';
 import { requestedBytes, suggestJob } from '../../../base/running-job.ts';
 import { listed } from '../../../base/text.ts';
 import { record } from '../../../custody/custodian.ts';
@@ -22,7 +20,7 @@ import { whyUnique } from '../../../members/health.ts';
 import { containerFor } from '../../../members/index.ts';
 import { Movers, PENDING_MS } from '../../../movers/mover.ts';
 import { allMembers } from '../../../policy/sets.ts';
-import { dataImage, leadersOf, type PolicySnapshot, reportOf } from '../../../policy/snapshot.ts';
+import { dataImage, leadersOf, reportOf } from '../../../policy/snapshot.ts';
 import { nameOf } from '../../../workload/objects.ts';
 import { permissions } from '../../../workload/permissions.ts';
 import { memberResources } from '../../../workload/pods/helper-pod.ts';
@@ -62,14 +60,6 @@ async function clonesPrimary(
   return sign.test(JSON.stringify([set.spec.template.spec, await Promise.all(scripts)]));
 }
 
-/** What only this replica has. A logical slot that the primary has too is a copy, such as Patroni keeps. */
-function whyLostWithReplica(report: MemberFacts, leader: string, snapshot: PolicySnapshot): Reason | null {
-  const namesOf = ({ retained = [] }: Partial<MemberFacts> = {}): readonly string[] => retained.map(({ name }) => name);
-  const own = namesOf(report);
-  const isCopy = own.length > 0 && own.every((name) => namesOf(reportOf(leader, snapshot)).includes(name));
-  return report.name === leader || isCopy ? null : whyUnique(report);
-}
-
 /**
  * Returns the member whose volumes are converted, and checks that all others, which get empty volumes, will copy it again.
  * It is the first member, because an empty one would hold up the start of the rest. Under a failover manager and
@@ -104,7 +94,8 @@ async function choosePrimary(run: Run, view: View, converter: Converter): Promis
     refuse(
       `${held.name} is paused or delayed, so it may hold rows that were deleted since, and it would start empty. Save what you need, and pass --accept replica-data`,
     );
-  const [unique] = (snapshot.data?.members ?? []).flatMap((each) => whyLostWithReplica(each, leader, snapshot) ?? []);
+  const replicas = (snapshot.data?.members ?? []).filter((each) => each.name !== leader);
+  const [unique] = replicas.flatMap((each) => whyUnique(each) ?? []);
   if (unique !== undefined && !accepts(run.options, 'replica-data'))
     refuse(`${unique.message}, and it would start empty. Save what you need, and pass --accept replica-data`);
   if (members.length > 1 && manager === undefined && !(await clonesPrimary(run, set, converter.clonesPrimary)))
