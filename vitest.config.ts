@@ -66,18 +66,23 @@ const UNIT = {
   // Simulated clusters make much short-lived garbage. These flags save about a sixth of their CPU time.
   execArgv: ['--single-threaded-gc', '--min-semi-space-size=64', '--max-semi-space-size=64', '--heap-growing-percent=200', '--no-allocation-site-pretenuring', ...OPTIMIZE_LATER],
 };
-/** Files that take more than about ten seconds. CI runs them, and a plain `npm test` does not. */
+/** Files that take more than about five seconds. CI runs them, and a plain `npm test` does not. */
 const SLOW = [
-  'src/operations/policy/unknown.test.ts',
-  'src/simulator/{model/model,what-if/data/simulation}.test.ts',
+  'src/cli/{simulate,why}.test.ts',
+  'src/operations/{backup/stores/restic-store,changes/volumes/copy,operator/run,policy/unknown}.test.ts',
+  'src/simulator/{model/model,what-if/data/simulation,what-if/run}.test.ts',
   'tests/api/bad-input.test.ts',
   'tests/controllers/self-fencing-seeds.test.ts',
-  'tests/data/monitor.test.ts',
+  'tests/data/{analysis,guard,monitor,rollout}.test.ts',
+  'tests/docs/manual.test.ts',
   'tests/fixes/{nodes,pods,sets}.test.ts',
-  'tests/operations/{backup-simulated,changes,direct-transfer,rotate,volume-swap}.test.ts',
+  'tests/operations/{backup-helper-pods,backup-simulated,changes,direct-transfer,protect-ownership,recover}.test.ts',
+  'tests/operations/{rotate,s3-store,stops,succession,volume-swap}.test.ts',
   'tests/packaging/libraries.test.ts',
+  'tests/promise/{backup-format-3,backup-mariadb,records}.test.ts',
   'tests/retention/*.test.ts',
   'tests/store/store-crash.test.ts',
+  'tests/tooling/{ci,verify}.test.ts',
 ];
 /** Tests that use the host's network, mounts or cgroups, and so run one at a time. */
 const MACHINE = [
@@ -90,8 +95,7 @@ const OWN_PROCESS = [
   'src/operations/{backup/restore/check-members,backup/restore/safety-copy,protect/undo}.test.ts',
   'src/cli/**/*.test.ts',
   'src/store/backends/leave.test.ts',
-  'tests/{docs/manual,packaging/assemble-image,promise/backup-format-3,promise/command-line,promise/records}.test.ts',
-  'tests/operations/{protect-ownership,recover,s3-store,stops,succession}.test.ts',
+  'tests/{packaging/assemble-image,promise/command-line}.test.ts',
 ];
 const NOT_UNIT = [...SLOW, `tests/{${Object.keys(REAL)}}/**`, '**/node_modules/**'];
 
