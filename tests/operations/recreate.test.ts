@@ -200,4 +200,7 @@ it('says that OnDelete remains after a failure, also when the next run is refuse
     await expect(run({ mounts: { '/data': 'claim' } }, options, listening)).rejects.toThrow('/data/file');
     expect(JSON.stringify(said)).toContain('sts/db stays OnDelete');
   }
+  expect((await cluster.client.get(SETS, 'db')).metadata.annotations).toMatchObject({
+    'perdure.dev/recreating': 'true',
+  });
 });

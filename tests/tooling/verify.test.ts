@@ -55,9 +55,24 @@ it('runs the stalest suites that fit, and the rest next time', () => {
 it('goes on after a failure, and counts neither that nor a suite that cannot run', () => {
   const { run } = checkout([{ name: 'bad', status: 1 }, { name: 'good' }, { name: 'charts', needs: ['NOT_SET'] }]);
   expect(run('verify')).toMatchObject({ status: 1, ran: ['bad', 'good'] });
-  expect(run('release').stderr).toMatch(/^bad +failed.*\ncharts +never run\nrelease: 2 /);
+  expect(run('release').stderr).toMatch(/^bad +failed.*\ncharts +never run +needs NOT_SET\nrelease: 2 /);
   for (const wrong of ['goo', '--minutes=soon', '--minutes=0'])
     expect(run('verify', wrong)).toMatchObject({ status: 2, ran: [] });
+});
+
+it('counts a stale pass that is declared unaffected, until the next change, but never a failure', () => {
+  const { run, write, results } = checkout([{ name: 'bad', status: 1 }, { name: 'good' }, { name: 'new' }]);
+  run('verify', 'bad', 'good');
+  const { good } = results();
+  write('src/engine.ts', 'two();\n');
+  for (const wrong of [['--unaffected=a typo'], ['--unaffected= ', 'good']])
+    expect(run('verify', ...wrong).status).toBe(2);
+  expect(run('verify', '--unaffected=a typo', 'bad', 'good', 'new')).toMatchObject({ status: 0, ran: [] });
+  expect(results().good).toMatchObject({ ...good, unaffected: { reason: 'a typo' } });
+  expect(run('release').stderr).toMatch(/^bad +failed.*\nnew +never run\nrelease: 2 /);
+  expect(run('verify').ran).toEqual(['new', 'bad']);
+  write('src/engine.ts', 'three();\n');
+  expect(run('release').stderr).toMatch(/^good +stale/m);
 });
 
 it('draws new seeds, even if the record was lost, but repeats those that failed', () => {

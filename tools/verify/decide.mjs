@@ -1,11 +1,15 @@
 // Decides which results still count, and what runs next. `results` has each suite's last run, by its name.
 
-/** `current`, or why the suite is no evidence for the source with this fingerprint. */
+/** `current`, `unaffected`, or why the suite is no evidence for the source with this fingerprint. */
 export function stateOf(result, fingerprint) {
   if (result?.passed === undefined) return 'never run';
   if (!result.passed) return 'failed';
-  return result.source === fingerprint ? 'current' : 'stale';
+  if (result.source === fingerprint) return 'current';
+  return result.unaffected?.source === fingerprint ? 'unaffected' : 'stale';
 }
+
+/** `unaffected` is a maintainer's judgement that the changes since a pass cannot alter its result. */
+export const counts = (state) => state === 'current' || state === 'unaffected';
 
 /** The suites to run, the longest ago first. A search is always due, because it has new seeds to try. */
 export function dueOf(suites, results, isCurrent) {

@@ -2,7 +2,7 @@
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from '../prepare.mjs';
-import { stateOf } from './decide.mjs';
+import { counts, stateOf } from './decide.mjs';
 import { fingerprintOfSource } from './evidence.mjs';
 import { SUITES } from './suites.mjs';
 
@@ -22,11 +22,16 @@ export function recordResult(name, result) {
 export const stateIn = (results, { name, covers }) => stateOf(results[name], fingerprintOfSource(covers));
 
 export function lineOf(results, suite) {
-  const { commit = '', date = '' } = results[suite.name] ?? {};
-  return `${suite.name.padEnd(40)} ${stateIn(results, suite).padEnd(10)} ${date.slice(0, 10)} ${commit}`.trimEnd();
+  const { commit = '', date = '', unaffected } = results[suite.name] ?? {};
+  const state = stateIn(results, suite);
+  const missing = counts(state) ? [] : (suite.needs ?? []).filter((each) => !process.env[each]);
+  const remark = state === 'unaffected' ? unaffected.reason : missing.map((each) => `needs ${each}`).join(', ');
+  return [suite.name.padEnd(40), state.padEnd(10), date.slice(0, 10).padEnd(10), commit.padEnd(9), remark]
+    .join(' ')
+    .trimEnd();
 }
 
 /** A line for each suite that has not passed on this source. */
 export function unproven(results = readResults()) {
-  return SUITES.filter((each) => stateIn(results, each) !== 'current').map((each) => lineOf(results, each));
+  return SUITES.filter((each) => !counts(stateIn(results, each))).map((each) => lineOf(results, each));
 }

@@ -4,6 +4,7 @@ import { STATEFUL_SETS } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { commandLine } from '../base/commands.ts';
 import { contextOf, type OperationContext } from '../base/context.ts';
+import { RECREATING_ANNOTATION } from '../base/facts/operations.ts';
 import { listed } from '../base/text.ts';
 import { accepts, flagFor } from '../custody/risks.ts';
 import { claimsIn } from '../custody/swap/rebind.ts';
@@ -26,14 +27,7 @@ import { whyBusy } from './gate/judge.ts';
 import { steadyCheck } from './gate/restart.ts';
 import { givenImage, type View } from './gate/view.ts';
 import { runChange } from './run.ts';
-import {
-  changedFields,
-  displacedPaths,
-  hasOtherService,
-  lacksClaims,
-  merged,
-  RECREATING_ANNOTATION,
-} from './set/compare.ts';
+import { changedFields, displacedPaths, hasOtherService, lacksClaims, merged } from './set/compare.ts';
 import { planConnections } from './set/plan-connections.ts';
 import { admitted, permissionsToReplace, replaceSet, whyNotReplaceable } from './set/replace.ts';
 import { formerManifest, isOnDelete, RestartUndone, withoutRollout } from './set/revert.ts';

@@ -1,5 +1,6 @@
 import { parseTime } from '../../base/time.ts';
 import { ACCEPT_DATA, END_PERMIT, IDLE_PARTITION, type Permit } from '../base/data-policy.ts';
+import { RECREATING_ANNOTATION } from '../base/facts/operations.ts';
 import { isTerminating } from '../base/facts/pod-facts.ts';
 import type { Member, SetFacts } from '../base/facts/set-facts.ts';
 import { unfinishedUpgrade } from '../base/facts/unfinished-upgrade.ts';
@@ -137,8 +138,9 @@ function withSafePartition(decision: Decision, { facts, spec }: PolicySnapshot):
   return facts.partition < partition ? { ...decision, partition } : decision;
 }
 
-/** `perdure upgrade` sets the strategy while it works, which is no misconfiguration. */
+/** `perdure upgrade` and `perdure recreate` set the strategy while they work, which is no misconfiguration. */
 function whyOnDelete({ set }: SetFacts): Reason {
+  if (set.metadata.annotations?.[RECREATING_ANNOTATION] !== undefined) return progress.RecreateUnfinished({});
   const image = unfinishedUpgrade(set)?.to.image;
   return image === undefined ? progress.OnDeleteStrategy({}) : progress.UpgradeUnfinished({ image });
 }

@@ -44,6 +44,7 @@ it.each([
 
 it.each([
   ['stalled', 'the user', {}],
+  ['reconciling', 'perdure recreate', { 'perdure.dev/recreating': 'true' }],
   ['reconciling', 'perdure upgrade', { 'perdure.dev/upgrade': JSON.stringify({ to: { image: 'postgres:15.9' } }) }],
 ])('is %s if %s has set the OnDelete strategy', (state, _, annotations) => {
   const set = { metadata: { annotations }, spec: { updateStrategy: { type: 'OnDelete' } } };

@@ -172,6 +172,7 @@ export const progress = reasons({
   NextStatefulSet: (p: { name: string }) => `continuing with StatefulSet ${p.name}`,
   StatefulSetNotObserved: (_: None) => 'waiting for the StatefulSet controller',
   OnDeleteStrategy: (_: None) => 'the update strategy is OnDelete, so the policy cannot order updates',
+  RecreateUnfinished: (_: None) => '"perdure recreate" is updating the members. If it was interrupted, run it again',
   UpgradeUnfinished: (p: { image: string }) =>
     `"perdure upgrade" is updating the members to ${p.image}. If it was interrupted, run it again`,
   Paused: (_: None) => 'paused; no member is updated, and the StatefulSet is not modified',

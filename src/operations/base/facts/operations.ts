@@ -11,6 +11,9 @@ import type { World } from '../world.ts';
  */
 export const SILENCE_MS = 12_000;
 
+/** Marks a StatefulSet whose pods `recreate` has not finished updating. It outlasts the journal of a failed run. */
+export const RECREATING_ANNOTATION = 'perdure.dev/recreating';
+
 export const isAlive = (
   journal: { readonly holder: string | undefined; readonly updatedAt: number },
   now: number,

@@ -4,6 +4,7 @@ import { deepEqual } from '../../../base/json.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { PARTITION_ANNOTATION, POLICY_ANNOTATION } from '../../base/data-policy.ts';
 import { type Mount, mountHolding } from '../../base/facts/lasting.ts';
+import { RECREATING_ANNOTATION } from '../../base/facts/operations.ts';
 import { claimNames } from '../../base/facts/pod-facts.ts';
 import type { Container, Pod, StatefulSet } from '../../base/observed.ts';
 import { ORIGINAL_UID_ANNOTATION } from '../../base/set-identity.ts';
@@ -14,8 +15,6 @@ import { kindOf, templateNames, volumesOf } from '../../workload/volumes.ts';
 
 const IMMUTABLE = ['volumeClaimTemplates', 'selector', 'serviceName', 'podManagementPolicy'];
 const RESTARTED_AT = 'kubectl.kubernetes.io/restartedAt';
-/** Marks an `OnDelete` StatefulSet whose pods `recreate` has not finished updating. */
-export const RECREATING_ANNOTATION = 'perdure.dev/recreating';
 const OURS: readonly string[] = [
   RECREATING_ANNOTATION,
   ORIGINAL_UID_ANNOTATION,

@@ -1,9 +1,10 @@
 // Returns a StatefulSet to the manifest that it had before a `recreate`.
 import type { KubeObject } from '../../../schema/object.ts';
 import { OperationError } from '../../base/context.ts';
+import { RECREATING_ANNOTATION } from '../../base/facts/operations.ts';
 import { nameOf } from '../../workload/objects.ts';
 import type { Run } from '../change.ts';
-import { merged, RECREATING_ANNOTATION } from './compare.ts';
+import { merged } from './compare.ts';
 import { replaceSet } from './replace.ts';
 
 /** A member has started with other data, and still has it. */
@@ -22,16 +23,15 @@ export class RestartUndone extends OperationError {
 export const isOnDelete = ({ spec }: KubeObject): boolean => spec.updateStrategy?.type === 'OnDelete';
 
 /**
- * Returns the manifest with the `OnDelete` strategy, for use while the pods are updated. The changed strategy also
- * tells a later run that the update is unfinished. If the manifest already uses `OnDelete`, an annotation marks the
- * update as unfinished instead.
+ * Returns the manifest with the `OnDelete` strategy, for use while the pods are updated. An annotation tells a later
+ * run, and the DataPolicy, that the update is unfinished.
  */
 export function withoutRollout(manifest: KubeObject): KubeObject {
   const { metadata, spec } = manifest;
-  if (!isOnDelete(manifest)) return { ...manifest, spec: { ...spec, updateStrategy: { type: 'OnDelete' } } };
   return {
     ...manifest,
     metadata: { ...metadata, annotations: { ...metadata.annotations, [RECREATING_ANNOTATION]: 'true' } },
+    spec: { ...spec, updateStrategy: { type: 'OnDelete' } },
   };
 }
 

@@ -56,6 +56,8 @@ export const cluster = reasons({
     `${p.master} lacks the function libraries ${p.libraries.join(', ')} of ${p.from}, whose slots it is to take. Load them`,
   UsersMissing: (p: { member: string; users: string[] }) =>
     `${p.member} lacks the ACL users ${p.users.join(', ')}, so their clients would lose the slots that move to it. Create them`,
+  UsersUnknown: (p: { member: string; error: string }) =>
+    `the ACL users of ${p.member} are unknown: ${p.error}. Grant +acl|users to the user that Perdure logs in as`,
   FillingShards: (p: { slots: number }) => `${p.slots} slots are still to be moved to the new shards`,
   StillKnown: (p: { by: string }) => `${p.by} still lists it in CLUSTER NODES`,
   RejoiningCluster: () => 'waiting for it to rejoin the cluster',

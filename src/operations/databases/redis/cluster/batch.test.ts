@@ -57,6 +57,10 @@ it('gives no slot to a shard whose replica lacks an ACL user', async () => {
     member: 'replica',
     users: ['app'],
   });
+  const replying = (reply) => withSameUsers({ members, exec: async () => reply }, move, [from, to, replica]);
+  expect(await replying('ERR unknown command `ACL`, with args beginning with: `USERS`,\n')).toBe(move);
+  for (const reply of ["NOPERM User default has no permissions to run the 'acl|users' command\n", ''])
+    expect((await replying(reply)).why.reason).toBe('UsersUnknown');
 });
 
 it.each([

@@ -77,10 +77,12 @@ export async function withinMemory(session: Session, move: Reshard): Promise<Mov
 /** Blocks a shard's first slots while its members lack ACL users of the source. Redis does not replicate those. */
 export async function withSameUsers(session: Session, move: Reshard, nodes: readonly Node[]): Promise<Move> {
   if (move.to.slots > 0) return move;
-  const needed = await aclUsers(session, move.from);
-  for (const node of shardOf(move.to, nodes)) {
+  let needed: readonly string[] | undefined;
+  for (const node of [move.from, ...shardOf(move.to, nodes)]) {
     const present = await aclUsers(session, node);
-    const users = needed.filter((user) => !present.includes(user));
+    if (!present.known) return { kind: 'blocked', why: why.UsersUnknown({ member: node.name, error: present.why }) };
+    needed ??= present.value;
+    const users = needed.filter((user) => !present.value.includes(user));
     if (users.length > 0) return { kind: 'blocked', why: why.UsersMissing({ member: node.name, users }) };
   }
   return move;

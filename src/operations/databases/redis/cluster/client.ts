@@ -1,5 +1,6 @@
 // Queries and commands for the members of a Redis Cluster.
 
+import { type Fact, unknown } from '../../../base/fact.ts';
 import { unless } from '../../../base/member-facts.ts';
 import { shortened } from '../../../base/text.ts';
 import { askEach, type Report, type Session } from '../../driver.ts';
@@ -28,9 +29,13 @@ export const run = (session: Session, node: Node, ...words: readonly string[]): 
 export const weigh = (session: Session, node: Node, ...words: readonly (string | number)[]): Promise<string> =>
   session.exec(peerOf(session, node), shell([...LOGIN, WEIGH], ...words.map(String)), { timeoutMs: BATCH_TIMEOUT_MS });
 
-/** A server without ACLs, or one that forbids the command, gives its error instead. All its peers give the same. */
-export const aclUsers = async (session: Session, node: Node): Promise<readonly string[]> =>
-  (await session.exec(peerOf(session, node), shell([...LOGIN, 'cli ACL USERS']))).match(/.+/g) ?? [];
+/** The names of the users, or the server's error. A server without the command can only have those of its files. */
+export async function aclUsers(session: Session, node: Node): Promise<Fact<readonly string[]>> {
+  const reply = await session.exec(peerOf(session, node), shell([...LOGIN, 'cli ACL USERS']));
+  const users: readonly string[] = reply.match(/.+/g) ?? [];
+  if (users.includes('default')) return { known: true, value: users };
+  return reply.includes('ERR unknown command') ? { known: true, value: [] } : unknown(shortened(reply.trim()));
+}
 
 export async function libraryNames(session: Session, node: Node): Promise<readonly string[]> {
   const listed = await session.exec(peerOf(session, node), shell([...LOGIN, 'cli FUNCTION LIST']));
