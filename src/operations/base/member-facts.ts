@@ -71,6 +71,8 @@ export interface Commit {
   readonly needed: number;
   /** The replicas that can acknowledge a commit now: pod names, or free text for those outside the StatefulSets. */
   readonly by: readonly string[];
+  /** The replicas that cannot acknowledge, because their replay is paused or delayed. */
+  readonly stalled?: readonly string[];
   /** The database setting that makes commits wait for replicas. */
   readonly setting: string;
   /**

@@ -13,6 +13,8 @@ export interface ProbeStep {
   readonly target: string;
   /** The error, or why the step was not tried. */
   readonly message?: string;
+  /** Why a client's session, whose login succeeded, cannot write. */
+  readonly readOnly?: string;
   /** The Secret that holds a password which was rejected. */
   readonly secret?: string;
   /**

@@ -9,6 +9,9 @@ export const PROBE_USER = 'perdure_probe';
 /** Longer than the limit in attempt.sh, so that the script can report a server that does not answer. */
 export const ATTEMPT_TIMEOUT_MS = 12_000;
 
+/** Begins the line with which an attempt that succeeded says why its session cannot write. */
+export const READ_ONLY = 'read-only: ';
+
 export interface Attempt {
   readonly host: string;
   readonly port: number;
@@ -19,8 +22,8 @@ export interface Attempt {
   readonly database: string;
 }
 
-/** Why an account must not be tried. */
-export type Restriction = 'lockable' | 'local';
+/** Why an account must not be tried, or why no password opens it. */
+export type Restriction = 'lockable' | 'local' | 'expired';
 
 export interface ClientDriver {
   readonly port: number;
@@ -36,7 +39,7 @@ export interface ClientDriver {
   readonly mayBeOpen?: true;
   /** The server blocks a host that keeps connecting without a handshake, so its port is never just opened and closed. */
   readonly needsHandshake?: true;
-  /** Logs in and reads. Resolves with the client's error, or with null. Rejects if the client could not be run. */
+  /** Logs in and reads. Resolves with the client's error, a `READ_ONLY` line, or null. Rejects if the client could not be run. */
   attempt(session: Session, from: Peer, attempt: Attempt): Promise<string | null>;
   /**
    * Present if failed logins can lock an account. It logs in as the administrator, and prints a `Restriction` and a
@@ -56,6 +59,10 @@ export interface ClientDriver {
   };
   /** Matches the errors that an account of the server's own variables can get although no client uses it that way. */
   readonly mayBeUnused?: RegExp;
+  /** Matches a rejection that depends on the client's address, and captures that address. */
+  readonly rejectsAddress?: RegExp;
+  /** Matches what the server logs or counts when a read-only session tries to write. */
+  readonly refusesWrite?: RegExp;
 }
 
 /** The form that `printf %b` reads, so that a value with a newline fits on one line. */
@@ -78,5 +85,5 @@ export async function attemptWith(
   const [, status, text = ''] = /^status (\d+)\n([\s\S]*)/.exec(output) ?? [];
   if (status === undefined) throw new Error('the client gave no result');
   if (status === '124' || status === '143') return 'timed out without an answer';
-  return status === '0' ? null : text.trim();
+  return status === '0' ? (text.split('\n').find((line) => line.startsWith(READ_ONLY)) ?? null) : text.trim();
 }

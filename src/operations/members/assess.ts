@@ -91,11 +91,11 @@ function leaderless({ members, verdicts, votes, absent = [] }: SetDataFacts): re
 
 export function commitProblems({ name: member, commit }: MemberFacts): readonly DataProblem[] {
   if (!commit?.known || commit.value.by.length >= commit.value.needed) return [];
-  const { needed, by, setting, fallsBack } = commit.value;
+  const { needed, by, setting, fallsBack, stalled } = commit.value;
   const params = { member, needed, connected: by.length, setting };
   return fallsBack === true
     ? problem('warning', trouble.CommitsUnreplicated(params), member)
-    : problem('blocking', trouble.CommitsBlocked(params), member);
+    : problem('blocking', trouble.CommitsBlocked({ ...params, ...(stalled && { stalled }) }), member);
 }
 
 function replicationProblems(report: MemberFacts, data: SetDataFacts, maxLag: number): readonly DataProblem[] {

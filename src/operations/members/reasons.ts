@@ -58,8 +58,8 @@ export const trouble = reasons({
   WritesRefused: (p: Member & { cause?: { reason: string; message: string } }) =>
     // A full disk is read from df. A server that writes to memory first may still acknowledge writes.
     `${p.member} ${p.cause?.reason === 'DiskFull' ? 'cannot store' : 'refuses'} writes${detail(p.cause?.message)}`,
-  CommitsBlocked: (p: Shortage) =>
-    `${p.member} cannot commit: ${p.setting} requires ${counted(p.needed, 'replica')}, and it has ${p.connected}`,
+  CommitsBlocked: (p: Shortage & { stalled?: readonly string[] }) =>
+    `${p.member} cannot commit: ${p.setting} requires ${counted(p.needed, 'replica')}, and it has ${p.connected}${p.stalled ? `; replay is paused or delayed on ${p.stalled.join(', ')}` : ''}`,
   CommitsUnreplicated: (p: Shortage) =>
     `${p.member} commits asynchronously: ${p.setting} asks for ${counted(p.needed, 'replica')}, and it has ${p.connected}`,
   DataOutsideVolume: (p: Member & { directory: string }) =>

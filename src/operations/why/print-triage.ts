@@ -23,7 +23,10 @@ function probeLines(probes: readonly ProbeStep[], paint: Paint): readonly string
   };
   const lines = probes
     .filter(({ step, outcome }) => outcome !== 'passed' || step === 'login')
-    .map(({ step, outcome, target, message }) => `  ${labels[outcome]}  ${VERBS[step]} ${target}${detail(message)}`);
+    .map(({ step, outcome, target, message, readOnly }) => {
+      const remark = readOnly === undefined ? detail(message) : `, but read-only: ${readOnly}`;
+      return `  ${labels[outcome]}  ${VERBS[step]} ${target}${remark}`;
+    });
   return [...new Set(lines)];
 }
 

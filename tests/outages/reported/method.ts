@@ -29,6 +29,44 @@ export const METHOD_OUTAGES: Record<string, Outage> = {
       execFileSync('mount', ['-o', 'remount,abort', (local ?? hostPath).path]);
     },
   },
+  'an account that is read-only': {
+    says: /^clients cannot write through .* as app like pod app: default_transaction_read_only is on$/,
+    async cause(scene) {
+      await scene.start(POSTGRESQL);
+      await sql(scene, `create role app login password '${PASSWORD}'`);
+      await sql(scene, 'alter role app set default_transaction_read_only = on');
+      const DATABASE_URL = `postgres://app:${PASSWORD}@db:5432/postgres`;
+      await scene.runApplication('psql $DATABASE_URL -c "create table t ()"', /read-only/, { DATABASE_URL });
+    },
+  },
+  'a password that has expired': {
+    says: /its password has expired/,
+    cause: (scene) => scene.start(POSTGRESQL).then(() => sql(scene, "alter role postgres valid until '2020-01-01'")),
+  },
+  'a library that the next start lacks': {
+    says: /lacks pg_stat_statments of shared_preload_libraries/,
+    async cause(scene) {
+      await scene.start(POSTGRESQL);
+      await sql(scene, 'alter system set shared_preload_libraries = auto_explain, pg_stat_statments');
+    },
+  },
+  "a table's file that is gone": {
+    says: /found corrupt data/,
+    async cause(scene) {
+      await scene.start(POSTGRESQL);
+      await sql(scene, 'create table t as select 1');
+      await sql(scene, 'checkpoint');
+      const file = await sql(scene, "select pg_relation_filepath('t')");
+      await scene.sh(`rm $PGDATA/${file}; ! psql -h /tmp -U postgres -c 'table t'`);
+    },
+  },
+  'append-only files that are gone': {
+    says: /^the append-only files of db-0 are missing/,
+    async cause(scene) {
+      await scene.start(REDIS);
+      await scene.sh(`${cli('SET key 1')}; rm -r /data/appendonlydir`);
+    },
+  },
   'a server that listens only on loopback': {
     says: /^clients cannot connect to .*Connection refused/,
     cause: (scene) => scene.start({ ...POSTGRESQL, start: POSTGRESQL.start.replace("-h '*'", '') }),

@@ -9,6 +9,8 @@ const withError = (errno: number): string => (errno === 0 ? '' : ` with error ${
 
 /** MariaDB uses these reasons too. */
 export const mysql = reasons({
+  MysqlReplicationFiltered: (p: { member: string; filters: readonly string[] }) =>
+    `${p.member} has ${listed(p.filters)} set, so it may not be a complete copy, whatever its lag`,
   MysqlReceiverStopped: (p: { source: string; errno: number }) =>
     `it is disconnected from its source ${p.source}${withError(p.errno)}; see SHOW REPLICA STATUS`,
   MysqlApplierStopped: (p: { errno: number }) =>

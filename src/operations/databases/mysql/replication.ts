@@ -90,6 +90,12 @@ function whyStopped({ channels }: Server): Reason | null {
   return stopped ? mysql.MysqlApplierStopped({ errno: stopped.applierError }) : null;
 }
 
+function filterNotice({ peer, now }: Sample): Report {
+  const filters = [...new Set(now.channels.flatMap((each) => each.filters))];
+  if (filters.length === 0) return {};
+  return { notices: [{ severity: 'risk', why: mysql.MysqlReplicationFiltered({ member: peer.name, filters }) }] };
+}
+
 /** Whether none of a server's GTIDs comes from another server. */
 const hasOnlyOwnTransactions = ({ id, applied, origins }: Server): boolean =>
   [...applied.keys()].every((source) => source.startsWith(id)) && origins.every((gtid) => gtid.split('-')[1] === id);
@@ -138,6 +144,7 @@ export function replicationReports(samples: readonly Sample[], isComplete: boole
             link: linkOf(sample, samples),
             soleCopies: localWritesOf(sample, primary, samples),
           }),
+      ...filterNotice(sample),
       ...(hasOnlyOwnTransactions(sample.now) && { standalone: true }),
       ...(!usesGtids && { unit: 'bytes' }),
       ...(objection && { healthy: unless(objection) }),

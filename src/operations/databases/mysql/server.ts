@@ -21,6 +21,8 @@ export interface Channel {
   /** False for a MariaDB replica that uses file and offset. */
   readonly usesGtids: boolean;
   readonly delayed: boolean;
+  /** The names of its replication filters. */
+  readonly filters: readonly string[];
   readonly retrieved: GtidSet;
   readonly read: Coordinates;
   readonly executed: Coordinates;
@@ -100,6 +102,8 @@ function rowsOf(xml: string): readonly Row[] {
   );
 }
 
+const FILTER = /^replicate_(wild_)?(do|ignore)_(db|table|domain_ids)$/;
+
 const channelOf = (row: Row): Channel => ({
   host: row.source_host ?? '',
   source: row.source_uuid ?? row.source_server_id ?? '',
@@ -109,6 +113,7 @@ const channelOf = (row: Row): Channel => ({
   applierError: Number(row.last_sql_errno ?? 0),
   usesGtids: row.using_gtid !== 'No',
   delayed: Number(row.sql_delay) > 0,
+  filters: Object.keys(row).filter((name) => FILTER.test(name) && row[name] !== ''),
   retrieved: union(parseGtidSet(row.retrieved_gtid_set ?? ''), parseGtidPosition(row.gtid_io_pos ?? '')),
   read: { file: row.source_log_file ?? '', offset: Number(row.read_source_log_pos) },
   executed: { file: row.relay_source_log_file ?? '', offset: Number(row.exec_source_log_pos) },

@@ -26,6 +26,16 @@ do $block$ begin
         'max_worker_processes', 'wal_level')) l;
 exception when insufficient_privilege then null;
 end $block$;
+-- A library that the next start would load, and that this image lacks. Only a plain name in the default path is checked.
+do $block$ begin
+  perform set_config('perdure.missing_library', min(library), true)
+    from (select setting from pg_file_settings where lower(name) = 'shared_preload_libraries' order by seqno desc limit 1) f,
+      regexp_split_to_table(f.setting, '[\s",]+') library
+    where library ~ '^[\w-]+$' and current_setting('dynamic_library_path') = '$libdir'
+      and (select pending_restart and source <> 'command line' from pg_settings where name = 'shared_preload_libraries')
+      and (pg_stat_file((select setting from pg_config where name = 'PKGLIBDIR') || '/' || library || '.so', true)).size is null;
+exception when others then null;
+end $block$;
 -- Only the certificate is returned, because the file may also hold the key. A file that has changed since the last
 -- reload is not the one in use, and is left unread.
 do $block$ begin
@@ -87,6 +97,7 @@ select json_build_object(
     or exists (select from pg_stat_activity where wait_event = 'SyncRep'),
   'waitsForApply', current_setting('synchronous_commit') = 'remote_apply',
   'badSetting', nullif(current_setting('perdure.bad_setting', true), ''),
+  'missingLibrary', nullif(current_setting('perdure.missing_library', true), ''),
   'limits', nullif(current_setting('perdure.limits', true), '')::json,
   'lapsedRole', (select min(rolname::text) from pg_stat_replication join pg_roles r on r.oid = usesysid
     where not rolcanlogin or rolvaliduntil < now()),

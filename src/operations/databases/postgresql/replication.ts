@@ -31,6 +31,7 @@ export interface Row extends ServiceRow {
   readonly waits: boolean;
   readonly waitsForApply: boolean;
   readonly badSetting: string | null;
+  readonly missingLibrary?: string | null;
   /** The settings that a standby needs at least as high as its primary, with their values now and after a restart. */
   readonly limits?: Readonly<Record<string, readonly [now: number, next: number]>> | null;
   /** A role with which a standby is connected, but could not connect again. */
@@ -55,6 +56,8 @@ const why = reasons({
     `${p.member} cannot archive WAL segment ${p.segment}, so its WAL grows and the archive falls behind; see pg_stat_archiver`,
   PostgresBadSetting: (p: { member: string; place: string }) =>
     `${p.member} would not start again in its role, because of an error in ${p.place}`,
+  PostgresLibraryMissing: (p: { member: string; library: string }) =>
+    `${p.member} would not start again with this image, which lacks ${p.library} of shared_preload_libraries`,
   PostgresStandbyLimit: (p: { standby: string; setting: string; value: number }) =>
     `a restart would raise ${p.setting} to ${p.value}, which stops the replay on ${p.standby}. Raise it on the standbys, and restart them first`,
   PostgresRoleLapsed: (p: { member: string; role: string }) =>
@@ -144,7 +147,7 @@ export function writesOf({ databases }: Row): Writes {
 /** The conditions that endanger a member's storage or its next start. */
 export const hazardsOf = (
   member: string,
-  { slots, fsync, unarchived: segment, badSetting: place, lapsedRole: role }: Row,
+  { slots, fsync, unarchived: segment, badSetting: place, lapsedRole: role, missingLibrary: library }: Row,
 ): Report => ({
   ...(role && { mayStop: unless(why.PostgresRoleLapsed({ member, role })) }),
   ...(place && { mayStop: unless(why.PostgresBadSetting({ member, place })) }),
@@ -152,6 +155,8 @@ export const hazardsOf = (
   retained: slots.map(({ name, bytes, active }) => ({ name, bytes, active })),
   notices: [
     ...(place ? [{ severity: 'warning', why: why.PostgresBadSetting({ member, place }) } as const] : []),
+    // It does not hold the member, because the rollout may bring an image that has the library.
+    ...(library ? [{ severity: 'warning', why: why.PostgresLibraryMissing({ member, library }) } as const] : []),
     ...(role ? [{ severity: 'warning', why: why.PostgresRoleLapsed({ member, role }) } as const] : []),
     ...(segment ? [{ severity: 'warning', why: why.PostgresArchiveFailing({ member, segment }) } as const] : []),
     ...(fsync === false ? [{ severity: 'risk', why: why.PostgresFsyncOff({ member }) } as const] : []),
@@ -167,6 +172,7 @@ export const withoutStalled = (commit: Commit, row: Row | undefined, stalled: re
     ? {
         ...commit,
         setting: `${commit.setting} with remote_apply`,
+        ...(stalled.length > 0 && { stalled: stalled.map(({ peer }) => peer.name) }),
         by: commit.by.filter((name) => !stalled.some(({ peer }) => peer.name === name)),
       }
     : commit;

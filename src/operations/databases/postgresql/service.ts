@@ -47,7 +47,7 @@ export const SYMPTOMS: Symptoms = {
     SharedMemoryFull: /^could not resize shared memory segment "[^"]*" to \d+ bytes: No space left/,
     LockTableFull: /^out of shared memory/,
     CorruptionLogged:
-      /^(invalid page in block \d|page verification failed|missing chunk number \d|could not access status of transaction \d|index "[^"]*" contains (unexpected zero|corrupted) page)/,
+      /^(invalid page in block \d|page verification failed|missing chunk number \d|could not access status of transaction \d|index "[^"]*" contains (unexpected zero|corrupted) page|could not open file "(base|global|pg_tblspc)\/[^"]*"( \(target block \d+\))?: (No such file|previous segment)|could not read blocks? [\d.]+ in file)/,
     OpenFilesExhausted: /^(out of file descriptors|(could not [a-z ]+("[^"]*")?|\w+ failed): Too many open files)/,
     CollationMismatchLogged: /^collation "[^"]*" has (version mismatch|no actual version)/,
     SequenceExhausted: /^nextval: reached (maximum|minimum) value of sequence/,

@@ -2,6 +2,8 @@ import { reasons } from '../../base/reason.ts';
 
 export const server = reasons({
   RedisCannotPersist: () => 'it cannot save to disk, and answers MISCONF. Check its volume and its log',
+  RedisLogMissing: (p: { member: string }) =>
+    `the append-only files of ${p.member} are missing or cut short, so a restart would lose its data. Run BGREWRITEAOF first, with its directory in place`,
   RedisOutOfMemory: (p: { maxmemory: number }) =>
     `it has reached maxmemory (${p.maxmemory} bytes) and can evict nothing`,
   RedisTooFewReplicas: (p: { needed: number; connected: number }) =>

@@ -7,6 +7,7 @@ import {
   type Identity,
   type Link,
   type MemberFacts,
+  type Notice,
   type SoleCopies,
   soleCopiesOf,
   unless,
@@ -161,10 +162,10 @@ const isWatched = (own: Server, servers: readonly Server[]): boolean =>
   own.info.has('master0') || hasSentinel(own.peer) || hasExternalSentinels(own, servers);
 
 /** Why the Sentinels could not replace a master. Only a Sentinel in its own pod is asked for the quorum. */
-function failoverFacts(own: Server, servers: readonly Server[]): Report {
+function failoverNotices(own: Server, servers: readonly Server[]): readonly Notice[] {
   const leader = own.peer.name;
   const replicas = servers.filter(({ info }) => info.get('role') === 'slave');
-  if (replicas.length === 0 || !isWatched(own, servers)) return {};
+  if (replicas.length === 0 || !isWatched(own, servers)) return [];
   const [, usable] = /NOQUORUM (\d+)/.exec(own.info.get('ckquorum') ?? '') ?? [];
   const found = [
     ...(usable === undefined ? [] : [noFailover.FailoverQuorumLost({ leader, responding: Number(usable) })]),
@@ -172,8 +173,14 @@ function failoverFacts(own: Server, servers: readonly Server[]): Report {
       ? [noFailover.NoPromotableReplica({ leader, setting: 'replica-priority' })]
       : []),
   ];
-  return found.length === 0 ? {} : { notices: found.map((why) => ({ severity: 'warning', why })) };
+  return found.map((why) => ({ severity: 'warning', why }));
 }
+
+/** Redis keeps writing to an append-only file that was deleted or truncated, and reports no error. storage.sh notices. */
+const fileNotices = ({ peer, info }: Server): readonly Notice[] =>
+  appendsIn(info) && info.get('aof_last_write_status') === 'ok' && info.get('persistent') === 'false'
+    ? [{ severity: 'warning', why: why.RedisLogMissing({ member: peer.name }) }]
+    : [];
 
 /**
  * Returns the verdicts for a pod whose Sentinel sidecar reports no master, for example because the sidecar is down. If
@@ -237,7 +244,9 @@ export function derive(responses: Responses, all: readonly Responses[]): Report 
   const [own, servers] = [serverOf(responses), all.map(serverOf)];
   const { peer, info } = own;
   if (!info.has('role')) return {};
+  const notices = [...fileNotices(own), ...(info.get('role') === 'master' ? failoverNotices(own, servers) : [])];
   const common = {
+    ...(notices.length > 0 && { notices }),
     identity: identityOf(info),
     appends: appendsIn(info),
     ...(['rdb_last_bgsave_status', 'aof_last_write_status'].some((name) => info.get(name) === 'err') && {
@@ -254,7 +263,6 @@ export function derive(responses: Responses, all: readonly Responses[]): Report 
       .map((each) => each.peer.name);
     return {
       ...common,
-      ...failoverFacts(own, servers),
       writes: writesOf(info),
       commit: commitOf(info, replicas),
       ...(isStandalone(info) && { standalone: true }),

@@ -80,7 +80,7 @@ const problemCause = (id: string, text: string, adapt: Adapt = () => ({})): Caus
 
 const severalLeaders = problemCause(
   'several-leaders',
-  'The members of a single-leader database must agree on the leader. Diverged histories cannot be merged: all but one must be discarded.',
+  'The members of a single-leader database must agree on the leader. Diverged histories cannot be merged: all but one must be discarded. The newer term need not have the newer writes, so find out where clients have written, and back up each side.',
   ({ why }, set, world) => {
     const leaders = [why.params.leaders].flat().map(String);
     const reports = reportsOf(set, world)?.members.filter(({ name }) => leaders.includes(name)) ?? [];

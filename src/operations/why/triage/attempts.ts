@@ -1,6 +1,6 @@
 // Makes one connection from a member, and judges the client's error.
 import type { ProbeStep } from '../../base/triage.ts';
-import { type Attempt, type ClientDriver, PROBE_USER } from '../../databases/client-driver.ts';
+import { type Attempt, type ClientDriver, PROBE_USER, READ_ONLY } from '../../databases/client-driver.ts';
 import type { Peer, Session } from '../../databases/driver.ts';
 import { notTried, type Result, runProbes } from './member-probes.ts';
 
@@ -17,7 +17,7 @@ export interface Address {
 
 /** How far a client got. */
 export type Verdict =
-  | { readonly kind: 'served' }
+  | { readonly kind: 'served'; readonly readOnly?: string }
   | { readonly kind: 'unknown' | 'unreachable' | 'rejected' | 'error'; readonly message: string };
 
 const NETWORK =
@@ -26,6 +26,7 @@ const NETWORK =
 /** An error that fits no pattern may be the probe's own, so it is never taken for a failure. */
 export function verdictOf(error: string | null, { errors }: ClientDriver): Verdict {
   if (error === null) return { kind: 'served' };
+  if (error.startsWith(READ_ONLY)) return { kind: 'served', readOnly: error.slice(READ_ONLY.length) };
   const lines = error.split('\n');
   const patterns = [
     ['unknown', errors.inconclusive],

@@ -15,6 +15,7 @@ interface ClientPlan {
   readonly logins: readonly Login[];
   /** What stands for the login's result if it must not be tried. */
   excuse(login: Login, isClients: boolean): Verdict | undefined;
+  hasExpired(login: Login): boolean;
   resolved: MemberResults['resolved'];
   /** Waits before a failed connection is repeated. */
   pause(): Promise<void>;
@@ -91,9 +92,10 @@ async function connect(prober: Prober, route: Route, path: Path, plan: ClientPla
     : second;
 }
 
-function loginResult(verdict: Verdict, login: Login): Result {
+function loginResult(verdict: Verdict, login: Login, hasExpired: boolean): Result {
   if (verdict.kind === 'served') return { outcome: 'passed' };
   if (verdict.kind === 'unknown') return notTried(verdict.message);
+  if (hasExpired) return { outcome: 'failed', message: `${verdict.message} (its password has expired)` };
   const hint = verdict.kind === 'rejected' && /\s$/.test(login.password) ? ' (its value ends in white space)' : '';
   return { outcome: 'failed', message: verdict.message + hint };
 }
@@ -126,10 +128,12 @@ export async function tryAsClient(prober: Prober, plan: ClientPlan, world: World
     if (verdict.kind === 'unreachable') silent.add(target);
     const mayBeUnused = verdict.kind !== 'served' && driver.mayBeUnused?.test(verdict.message);
     const blamesPassword = verdict.kind === 'rejected' && !mayBeUnused;
+    const hasExpired = blamesPassword && plan.hasExpired(login);
     const othersWork = steps.some(({ step, outcome }) => step === 'login' && outcome === 'passed');
     const whose = client === undefined ? '' : ` like pod ${client.pod.metadata.name}`;
-    add('login', `${target} as ${login.user || 'the default user'}${whose}`, loginResult(verdict, login), {
-      ...(blamesPassword && login.secret !== undefined && { secret: login.secret }),
+    add('login', `${target} as ${login.user || 'the default user'}${whose}`, loginResult(verdict, login, hasExpired), {
+      ...(client && verdict.kind === 'served' && verdict.readOnly && { readOnly: verdict.readOnly }),
+      ...(blamesPassword && !hasExpired && login.secret !== undefined && { secret: login.secret }),
       affects: client === undefined && (mayBeUnused || othersWork) ? 'some' : 'all',
     });
   }

@@ -7,11 +7,12 @@ import { bySeverity, type Chain, type Finding, fix, isUnsolved, type Severity } 
 import { bounded } from '../../base/quote.ts';
 import { reason } from '../../base/reason.ts';
 import { type Subject, subjectOf } from '../../base/subject.ts';
-import { counted, listed, plural } from '../../base/text.ts';
+import { ageText, counted, listed, plural } from '../../base/text.ts';
 import type { ErrorGroup, ProbeStep, Triage } from '../../base/triage.ts';
 import type { World } from '../../base/world.ts';
 import { managedBy } from '../../databases/day-two.ts';
 import { changesBefore } from './changes.ts';
+import { readOnlyFinding } from './client-errors.ts';
 import { errorsOf, type RankedGroup } from './errors.ts';
 import { routesTo } from './routes.ts';
 import { STEP_ORDER, stepFinding } from './step-finding.ts';
@@ -58,7 +59,7 @@ function errorsFinding(groups: readonly RankedGroup[], severity: Severity, triag
     );
     return `${listed(p.pods)} ${plural(p.pods, 'reports', 'report')} ${quotes.map((each) => each.trim()).join('; ')}`;
   });
-  const log = triage.logs.find(({ pod }) => pod === pods[0]);
+  const log = triage.logs.find(({ pod }) => pod === errors[0]?.pods[0]);
   return {
     cause: 'errors-logged',
     severity,
@@ -68,6 +69,17 @@ function errorsFinding(groups: readonly RankedGroup[], severity: Severity, triag
     says: says.message,
     ways: log && !log.hasEnded ? [fix('read the log', logsOf(triage.namespace, log.pod, log.container))] : [],
     because: [],
+  };
+}
+
+/** Only the errors of a run that has ended, or a fatal one, are known to belong to the trouble. */
+function errorsBehind(groups: readonly RankedGroup[], { severity }: Finding, triage: Triage, world: World): Finding {
+  const found = errorsFinding(groups, severity, triage, world);
+  const [{ rank, hasEnded, lastMs }] = groups as [RankedGroup];
+  if (rank === 'fatal' || hasEnded) return found;
+  return {
+    ...found,
+    says: `possible cause, last logged ${ageText(Math.max(0, world.now - lastMs))} ago: ${found.says}`,
   };
 }
 
@@ -89,7 +101,7 @@ function withErrors(finding: Finding, triage: Triage, world: World): Finding | u
   if (groups.length === 0) return undefined;
   // The usual message guesses that the leader is in another StatefulSet.
   const says = finding.reason === 'NoLeader' ? 'there is no leader' : finding.says;
-  return { ...finding, says, because: [errorsFinding(groups, finding.severity, triage, world)] };
+  return { ...finding, says, because: [errorsBehind(groups, finding, triage, world)] };
 }
 
 /** The finding about the first step that fails. `worst` is the severity of what else is wrong. */
@@ -116,12 +128,12 @@ const hasSymptom = (finding: Finding): boolean => SYMPTOMS.has(finding.cause) ||
 /** A step that timed out does not say why, so the errors that it does not already quote go below it. */
 function withOtherErrors(failure: Finding, triage: Triage, world: World): Finding {
   const quoted = String(failure.params.error);
+  // The server's rejection of an account needs no further explanation.
+  if (managedBy(triage.profile)?.diagnosis?.client?.errors.rejected.test(quoted)) return failure;
   const others = errorsOf(triage, world).filter(
     ({ isCurrent, message }) => isCurrent && !quoted.includes(masked(message.split(' | ')[0]!, world)),
   );
-  return others.length === 0
-    ? failure
-    : { ...failure, because: [errorsFinding(others, failure.severity, triage, world)] };
+  return others.length === 0 ? failure : { ...failure, because: [errorsBehind(others, failure, triage, world)] };
 }
 
 /** Whether a Service is broken, and no other with a cluster IP leads to the database. */
@@ -154,9 +166,12 @@ function concluded(findings: readonly Finding[], triage: Triage, world: World): 
     return own.includes(finding) && isLastService(finding, triage, world) ? blocking(finding) : finding;
   });
   const alarming = failure || explained ? [] : errorsOf(triage, world).filter(({ isAlarming }) => isAlarming);
+  // A finding that already blocks, such as a read-only leader, says more.
+  const readOnly = own.some(({ severity }) => severity === 'blocks') ? undefined : readOnlyFinding(triage, world);
   const ordered = [
     ...rest.filter((finding) => finding.reason === 'OperationUnfinished'),
     ...(failure === undefined ? [] : [withOtherErrors(failure, triage, world)]),
+    ...(readOnly === undefined ? [] : [readOnly]),
     // A rule that knows the trouble has a fix for it, so it comes before the quote.
     ...rest.filter(({ cause, severity }) => severity === 'warning' && KNOWN.has(cause)),
     ...(explained === undefined || isUnsolved(explained.found) ? [] : [explained.found]),

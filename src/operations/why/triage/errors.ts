@@ -4,7 +4,7 @@ import { conditionOf, containersOf, isReady } from '../../base/facts/pod-facts.t
 import type { Pod } from '../../base/observed.ts';
 import type { ErrorGroup, TimedLog, Triage } from '../../base/triage.ts';
 import type { World } from '../../base/world.ts';
-import { PROBE_USER } from '../../databases/client-driver.ts';
+import { type ClientDriver, PROBE_USER } from '../../databases/client-driver.ts';
 import { managedBy } from '../../databases/day-two.ts';
 import { COMMON_FORMAT, type LogEntry, type LogFormat, type Rank } from '../../databases/log-format.ts';
 
@@ -34,6 +34,7 @@ export interface RankedGroup extends ErrorGroup {
   readonly rank: Rank;
   readonly firstMs: number;
   readonly lastMs: number;
+  readonly hasEnded: boolean;
   /** It still occurs, or it is from a run that has ended. */
   readonly isCurrent: boolean;
   /** It is a problem even if nothing else is wrong. */
@@ -109,10 +110,11 @@ function groupOf(found: readonly Occurrence[], settledAt: number, world: World):
   const [first, last] = [sorted[0]!.entry, sorted.at(-1)!.entry];
   const interval = (last.at - first.at) / Math.max(1, sorted.length - 1);
   const isRecent = world.now - last.at < Math.max(QUIET_MS, 2 * interval);
-  const since = sorted.filter(({ hasEnded, entry }) => !hasEnded && entry.at > settledAt);
+  const since = sorted.filter((each) => !each.hasEnded && each.entry.at > settledAt);
   // One event that every member logs is no repetition.
   const pods = [...new Set(sorted.map(({ pod }) => pod))].sort();
   const repeats = Math.max(...pods.map((name) => since.filter(({ pod }) => pod === name).length));
+  const hasEnded = sorted.some((each) => each.hasEnded);
   const needed = last.rank === 'fatal' ? 1 : MIN_REPEATS;
   return {
     pods,
@@ -124,14 +126,22 @@ function groupOf(found: readonly Occurrence[], settledAt: number, world: World):
     firstMs: first.at,
     lastMs: last.at,
     rank: last.rank,
-    isCurrent: isRecent || sorted.some(({ hasEnded }) => hasEnded),
+    hasEnded,
+    isCurrent: isRecent || hasEnded,
     isAlarming: isRecent && last.rank !== 'warning' && repeats >= needed,
   };
 }
 
+/** Whether a server has rejected the address of the pod from which `why` probes, which says nothing about clients. */
+export function rejectsOwnAddress(message: string, pod: Pod | undefined, driver: ClientDriver | undefined): boolean {
+  const [, address] = driver?.rejectsAddress?.exec(message) ?? [];
+  return address !== undefined && address === pod?.status.podIP;
+}
+
 /** The errors of a database, or of one of its pods, without what a Ready member logged while it started. */
 export function errorsOf(triage: Triage, world: World, only?: string): readonly RankedGroup[] {
-  const format = managedBy(triage.profile)?.diagnosis?.log;
+  const { log: format, client } = managedBy(triage.profile)?.diagnosis ?? {};
+  const isOwnAttempt = ({ message }: Entry, pod: Pod): boolean => rejectsOwnAddress(message, pod, client);
   const readyAt = (pod: Pod): number =>
     isReady(pod) ? parseTime(conditionOf(pod, 'Ready')?.lastTransitionTime) || 0 : 0;
   const pods = triage.logs.flatMap(({ pod }) => world.pod(triage.namespace, pod) ?? []);
@@ -142,7 +152,8 @@ export function errorsOf(triage: Triage, world: World, only?: string): readonly 
     if (pod === undefined || (only !== undefined && log.pod !== only)) continue;
     const shapes = new Map<string, Entry[]>();
     for (const entry of entriesIn(log, format))
-      if (log.hasEnded || entry.at > readyAt(pod)) append(shapes, shapeOf(entry), [entry]);
+      if ((log.hasEnded || entry.at > readyAt(pod)) && !isOwnAttempt(entry, pod))
+        append(shapes, shapeOf(entry), [entry]);
     for (const [shape, entries] of shapes) {
       const times = entries.map(({ at }) => at);
       if (log.hasEnded || !isFromProbes(times, log, pod))
@@ -161,6 +172,7 @@ export function errorsOf(triage: Triage, world: World, only?: string): readonly 
         rank: 'error',
         firstMs: world.now,
         lastMs: world.now,
+        hasEnded: false,
         isCurrent: true,
         isAlarming: group.count >= MIN_REPEATS,
       }),

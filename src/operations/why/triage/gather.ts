@@ -15,6 +15,7 @@ import { accessTo } from '../../members/query-set.ts';
 import { containerFor } from '../../members/select.ts';
 import { openSession } from '../../members/session.ts';
 import { profileIn } from '../coverage.ts';
+import { withoutOwnRejections } from './client-errors.ts';
 import { withoutService } from './client-steps.ts';
 import { clientsIn, serverLogins } from './logins.ts';
 import { probe, type Target } from './probe.ts';
@@ -119,7 +120,7 @@ async function examine(set: StatefulSet, profile: DataProfile, context: Context,
     unread: [...new Set(logs.filter((log) => typeof log === 'string')), ...unread],
   };
   return {
-    triage,
+    triage: withoutOwnRejections(triage, world),
     passwords: [...logins, ...clients.flatMap(({ login }) => login ?? [])].map((each) => each.password),
   };
 }

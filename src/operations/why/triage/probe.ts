@@ -14,7 +14,7 @@ import { tryAsClient } from './client-steps.ts';
 import type { ClientPod, Login } from './logins.ts';
 import { probeMember } from './member-probes.ts';
 import { watchErrorCounts } from './read-logs.ts';
-import { type AccountFacts, excuseFor } from './restrictions.ts';
+import { type AccountFacts, excuseFor, isRestricted } from './restrictions.ts';
 import { deniedBy, type Route } from './routes.ts';
 
 const MAX_PEERS = 2;
@@ -108,6 +108,7 @@ export async function probe(
       {
         ...target,
         excuse: (login, isClients) => excuseFor(driver, facts, login, isClients),
+        hasExpired: ({ user }) => isRestricted(facts.restrictions ?? '', 'expired', user),
         resolved: own[members.indexOf(from)]!.resolved,
         pause: () => pause(context, RETRY_AFTER_MS),
       },

@@ -10,6 +10,9 @@ export interface AccountFacts {
   readonly adminError: string | undefined;
 }
 
+export const isRestricted = (restrictions: string, restriction: Restriction, user: string): boolean =>
+  restrictions.split('\n').some((line) => line === `${restriction} *` || line === `${restriction} ${user}`);
+
 /** Returns what stands for the result of a login that must not be tried. `isClients` means that a pod uses it. */
 export function excuseFor(
   driver: ClientDriver,
@@ -24,8 +27,7 @@ export function excuseFor(
       ? { kind: 'unknown', message: 'the server did not say whether failed logins lock an account' }
       : { kind: 'rejected', message };
   }
-  const has = (restriction: Restriction): boolean =>
-    restrictions.split('\n').some((line) => line === `${restriction} *` || line === `${restriction} ${user}`);
+  const has = (restriction: Restriction): boolean => isRestricted(restrictions, restriction, user);
   if (has('lockable')) return { kind: 'unknown', message: 'failed logins can lock the account' };
   if (has('local') && !isClients)
     return { kind: 'unknown', message: 'the account is only for certain hosts or certificates' };

@@ -72,6 +72,7 @@ async function why({ objects = {}, members = [LEADER, {}, {}], profile = 'postgr
     const [user = '', password] = input.split('\n');
     if (password !== '') logins.push(`${user}:${password}`);
     const error = password === '' ? 'fe_sendauth: no password supplied' : scene.login?.(user);
+    if (error?.startsWith('read-only')) return `status 0\n${error}\n`;
     return error ? `status 2\n${error}\n` : 'status 0\n';
   }
   const client = {
@@ -152,6 +153,34 @@ describe('as a client', () => {
     expect((await why({ login: () => 'timeout: psql: not found' })).headline).toMatch(/not tried as a client$/);
   });
 
+  it("reports a client's read-only session, which blocks once the server keeps refusing writes", async () => {
+    const login = () => 'read-only: the server is a standby';
+    const log = repeated(logged('ERROR', 'cannot execute INSERT in a read-only transaction'));
+    const found = async (scene: Scene) =>
+      (await why({ login, ...scene })).findings.find(({ reason }) => reason === 'SessionReadOnly')?.severity;
+    const objects = { pods: [APP] };
+    expect([await found({}), await found({ objects }), await found({ objects, log })]).toEqual([
+      undefined,
+      'risk',
+      'blocks',
+    ]);
+  });
+
+  it("takes the rejection of its own address for a failure only if a client's is rejected too", async () => {
+    const rejection = (host: string) => `pg_hba.conf rejects connection for host "${host}", user "app"`;
+    const objects = { pods: [APP, pod(0, { status: { podIP: '10.1.0.7' } })] };
+    const login = (user: string) => (user === 'app' ? `FATAL:  ${rejection('10.1.0.7')}` : null);
+    const stateAfter = async (host: string) =>
+      (await why({ objects, login, log: repeated(logged('FATAL', rejection(host))) })).state;
+    expect([await stateAfter('10.1.0.7'), await stateAfter('10.1.0.99')]).toEqual(['fine', 'blocked']);
+  });
+
+  it('blames neither the Secret nor other errors for a password that has expired', async () => {
+    const log = repeated(logged('ERROR', 'odd'));
+    const { first } = await why({ restrictions: 'expired postgres\n', login: () => REJECTED, log });
+    expect(first).toMatchObject({ says: expect.stringMatching(/has expired\)$/), ways: [], because: [] });
+  });
+
   it('does not take a missing hairpin route for an outage', async () => {
     expect((await why({ probes: { 'port:10.0.0.9': 'failed timed out' } })).state).toBe('fine');
     expect((await why({ probes: { 'port:10.0.0.9': 'failed Connection refused' } })).first?.reason).toBe(
@@ -215,7 +244,9 @@ describe('errors', () => {
     ] as const;
     const { first } = await why({ profile: 'patroni', members: [{}, {}, {}], log });
     expect(first?.says).toBe('there is no leader');
-    expect(first?.because[0]?.says).toMatch(/^web-0 reports ERROR "Permission denied \| Reason: Forbidden"; FATAL/);
+    expect(first?.because[0]?.says).toMatch(
+      /^possible cause, last logged 40s ago: web-0 reports ERROR "Permission denied \| Reason: Forbidden"; FATAL/,
+    );
   });
 
   it('groups and counts an error that no rule knows, without its statement, detail or secrets', async () => {

@@ -1,11 +1,12 @@
-import { attemptWith, type ClientDriver } from '../../client-driver.ts';
+import { attemptWith, type ClientDriver, READ_ONLY } from '../../client-driver.ts';
 import { shell } from '../../shell/script.ts';
 import { mysqlAccounts } from '../accounts/index.ts';
 import { type Flavor, loginTo } from '../client.ts';
 
 const ATTEMPT = `export MYSQL_PWD="$to_password"
 report bounded "$(command -v "$1" || echo mysql)" --no-defaults --protocol=tcp --host="$to_host" --port="$to_port" \\
---user="\${to_user:-root}" \${to_database:+"--database=$to_database"} --connect-timeout=5 --batch -e 'SELECT 1'`;
+--user="\${to_user:-root}" \${to_database:+"--database=$to_database"} --connect-timeout=5 --batch --skip-column-names \\
+-e "SELECT '${READ_ONLY}read_only is on' FROM DUAL WHERE @@read_only NOT IN ('0', 'OFF')"`;
 
 const LOCKABLE: Readonly<Record<Flavor, string>> = {
   mariadb: "SELECT 'lockable *' FROM DUAL WHERE @@max_password_errors < 4294967295",

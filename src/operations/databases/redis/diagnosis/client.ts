@@ -1,4 +1,4 @@
-import { attemptWith, type ClientDriver } from '../../client-driver.ts';
+import { attemptWith, type ClientDriver, READ_ONLY } from '../../client-driver.ts';
 import { shell } from '../../shell/script.ts';
 import { redisAccounts } from '../accounts/index.ts';
 import { LOGIN } from '../login.ts';
@@ -14,6 +14,8 @@ unset REDISCLI_AUTH
 ping() {
   reply=$(cli -h "$to_host" PING 2>&1) || { status=$?; echo "$reply"; return $status; }
   case $reply in PONG | *NOPERM*) ;; *) printf '%s\\n' "$reply" | sed -n 1p; return 1 ;; esac
+  [ "$reply" = PONG ] || return 0
+  case $(cli -h "$to_host" INFO replication 2>&1) in *slave_read_only:1*) echo '${READ_ONLY}the server is a replica' ;; esac
 }
 report ping`;
 
@@ -39,4 +41,5 @@ export const redisClient: ClientDriver = {
     server: /^[A-Z]{3,} /,
   },
   mayBeUnused: /without any password configured/,
+  refusesWrite: /READONLY/,
 };

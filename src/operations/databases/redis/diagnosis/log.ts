@@ -11,5 +11,5 @@ export const redisLog: LogFormat = {
   },
   // Banners, advice at the start, and the events of Sentinel, which begin with a sign.
   routine:
-    /^(oO0|(Redis|Valkey) (version|is now ready)|Configuration loaded|Server initialized|Sentinel ID|Warning: no config|Warning, detected child|WARNING:? (Memory overcommit|overcommit|The TCP backlog|[yY]ou have Transparent)|User requested shutdown|[+-][a-z-]+ )/,
+    /^(oO0|(Redis|Valkey) (version|is now ready)|Configuration loaded|Server initialized|Sentinel ID|Warning: no config|Warning, detected child|WARNING:? (Memory overcommit|overcommit|The TCP backlog|[yY]ou have Transparent)|User requested shutdown|Diskless rdb transfer, done|[+-][a-z-]+ )/,
 };
