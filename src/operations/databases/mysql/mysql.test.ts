@@ -29,6 +29,15 @@ describe('asynchronous replication', () => {
     channels: [{ ...replica.channels[0], retrieved: parseGtidSet(''), ...channel }],
   });
   const reports = (...servers) => Object.values(replicationReports(samplesOf(servers), true));
+  it('names a replication filter as a risk', () => {
+    const filtered = recorded('mysql-replica').replace('"Replicate_Wild_Ignore_Table">', '$&shop.%');
+    expect(reports(primary, replica, parseServer(filtered)).map(({ notices }) => notices)).toMatchObject([
+      undefined,
+      undefined,
+      [{ severity: 'risk', why: { params: { filters: ['replicate_wild_ignore_table'] } } }],
+    ]);
+  });
+
   const observe = (...answers) =>
     replicationDriver('mysql').observe({
       members: answers.map((_, n) => ({ name: `db-${n}` })),

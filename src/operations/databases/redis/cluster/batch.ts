@@ -1,4 +1,6 @@
 // Checks a planned batch of slots against the master that receives it, which must be able to hold and serve them.
+
+import { isUnknown } from '../../../base/fact.ts';
 import type { Session } from '../../driver.ts';
 import { cluster as why } from '../reasons.ts';
 import { aclUsers, libraryNames, weigh } from './client.ts';
@@ -80,9 +82,10 @@ export async function withSameUsers(session: Session, move: Reshard, nodes: read
   let needed: readonly string[] | undefined;
   for (const node of [move.from, ...shardOf(move.to, nodes)]) {
     const present = await aclUsers(session, node);
-    if (!present.known) return { kind: 'blocked', why: why.UsersUnknown({ member: node.name, error: present.why }) };
-    needed ??= present.value;
-    const users = needed.filter((user) => !present.value.includes(user));
+    if (isUnknown(present))
+      return { kind: 'blocked', why: why.UsersUnknown({ member: node.name, error: present.why }) };
+    needed ??= present;
+    const users = needed.filter((user) => !present.includes(user));
     if (users.length > 0) return { kind: 'blocked', why: why.UsersMissing({ member: node.name, users }) };
   }
   return move;

@@ -1,6 +1,6 @@
 // Queries and commands for the members of a Redis Cluster.
 
-import { type Fact, unknown } from '../../../base/fact.ts';
+import { type Unknown, unknown } from '../../../base/fact.ts';
 import { unless } from '../../../base/member-facts.ts';
 import { shortened } from '../../../base/text.ts';
 import { askEach, type Report, type Session } from '../../driver.ts';
@@ -30,11 +30,11 @@ export const weigh = (session: Session, node: Node, ...words: readonly (string |
   session.exec(peerOf(session, node), shell([...LOGIN, WEIGH], ...words.map(String)), { timeoutMs: BATCH_TIMEOUT_MS });
 
 /** The names of the users, or the server's error. A server without the command can only have those of its files. */
-export async function aclUsers(session: Session, node: Node): Promise<Fact<readonly string[]>> {
+export async function aclUsers(session: Session, node: Node): Promise<readonly string[] | Unknown> {
   const reply = await session.exec(peerOf(session, node), shell([...LOGIN, 'cli ACL USERS']));
   const users: readonly string[] = reply.match(/.+/g) ?? [];
-  if (users.includes('default')) return { known: true, value: users };
-  return reply.includes('ERR unknown command') ? { known: true, value: [] } : unknown(shortened(reply.trim()));
+  if (users.includes('default')) return users;
+  return reply.includes('ERR unknown command') ? [] : unknown(shortened(reply.trim()));
 }
 
 export async function libraryNames(session: Session, node: Node): Promise<readonly string[]> {
