@@ -9,7 +9,14 @@ import { code, list, page, plain } from './markdown.ts';
 /** An example value for every parameter. */
 const EXAMPLES: Readonly<Record<string, Param>> = {
   ...{ member: 'db-1', by: 'db-0', from: 'db-0', to: 'db-1', candidate: 'db-1', name: 'db', namespace: 'shop' },
-  ...{ leaders: ['db-0', 'db-1'], outdated: ['db-0'], candidates: ['db-1'], behind: ['db-1'], unknown: ['db-2'] },
+  ...{
+    leaders: ['db-0', 'db-1'],
+    outdated: ['db-0'],
+    candidates: ['db-1'],
+    behind: ['db-1'],
+    stalled: ['db-1'],
+    unknown: ['db-2'],
+  },
   ...{ term: 4, latestTerm: 5, lag: 8192, amount: 8192, unit: 'bytes', attempts: 3, soakMs: 10_000 },
   ...{ seconds: 3600, fact: 'link', source: 'old-db', leader: 'db-0', count: 1, examples: ['queue orders'] },
   ...{ identity: '7301', leaderIdentity: '7455', expected: '7455', position: 120, items: 0, highest: 900 },
