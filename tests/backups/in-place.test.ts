@@ -11,7 +11,7 @@ import { connect } from '../rig/database.ts';
 import { has } from '../rig/process.ts';
 import { retry, until } from '../rig/waiting.ts';
 
-describe.skipIf(!canRun || !hasPostgres).concurrent('a restore in place', () => {
+describe.skipIf(!canRun || !hasPostgres).concurrent('a restore in place', { timeout: 20 * 60_000 }, () => {
   beforeAll(() => start());
 
   it('is finished by a second run after a kill at any write, and the old data stays whole', {

@@ -96,10 +96,14 @@ describe.skipIf(kubectl === undefined)('the profile of', () => {
     await sql(1, 'stop slave sql_thread');
     await sql(0, 'create database a; set gtid_domain_id=7; create database b');
     await soon(() => db.why()).toContain('mariadb-1 follower ? 0 2 ');
-    expect(await refusal(0)).toBe('');
+    // A replica that does not apply what it receives is no copy.
+    expect(await refusal(0)).toContain('no other member is known to be in sync');
+    await sql(1, 'start slave sql_thread');
+    await soon(() => refusal(0)).toBe('');
     await sql(1, 'stop slave io_thread');
     await sql(0, 'create database c');
-    expect(await refusal(0)).toMatch(/it holds the only copy of the last \d transactions/);
+    await soon(() => db.why()).toContain('mariadb-1 follower ? 1 1 ');
+    expect(await refusal(0)).toContain('no other member is known to be in sync');
   });
 
   it.skipIf(!JARS.every(existsSync))('ZooKeeper counts the voters of the ensemble, not the pods', async () => {
