@@ -135,5 +135,10 @@ function kubeconfigsOf(
   if (options.context !== undefined || isAsKubectl(options)) return { paths: usual, kubectl: `kubectl${context}` };
   const directory = dataDirectory(options);
   requireRunning(directory);
+  const { KUBECONFIG, PERDURE_DATA_DIR } = process.env;
+  if (KUBECONFIG && PERDURE_DATA_DIR === options.dataDir && dataDirOf(usual) !== directory.path)
+    process.stderr.write(
+      `Using the local cluster in ${directory.path}, because PERDURE_DATA_DIR overrides KUBECONFIG.\n`,
+    );
   return { paths: [directory.kubeconfig], kubectl: `kubectl --kubeconfig ${shellQuote(directory.kubeconfig)}` };
 }

@@ -57,7 +57,7 @@ describe.skipIf(!kubectl || process.getuid() !== 0 || images.includes(null))('wh
       await outage.cause(scene);
       const { state, first, text } = await ask(scene);
       expect(first, text).toMatch(outage.says);
-      expect(state, text).not.toBe('fine');
+      expect(state === 'fine', text).toBe(outage.isRisk === true);
     });
 
   for (const [name, load] of Object.entries(HEALTHY))

@@ -192,6 +192,11 @@ export interface MemberFacts extends SafetyFacts {
    * written in the member's configuration file.
    */
   readonly memory?: { readonly used: number; readonly limit: number; readonly configured?: string };
+  /**
+   * Why a restart with the member's present settings would discard data. It is not an objection to every restart,
+   * because a new pod template may be the cure.
+   */
+  readonly discards?: Reason;
   /** Where the member writes its data, as a path in its container. */
   readonly directory?: string;
   /**

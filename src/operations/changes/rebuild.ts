@@ -55,6 +55,7 @@ const ANSWERED = [
     'RestartResumesReplay',
     'WrongUpstream',
     'MemberNotReady',
+    'MemberTermOutdated',
   ],
 ];
 

@@ -20,6 +20,8 @@ export interface Attempt {
   /** Empty to send none. */
   readonly password: string;
   readonly database: string;
+  /** The client refuses a connection without TLS. */
+  readonly needsTls?: boolean;
 }
 
 /** Why an account must not be tried, or why no password opens it. */

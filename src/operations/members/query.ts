@@ -11,6 +11,7 @@ import { withIndependence } from './independent.ts';
 import { noticingRefusals } from './listening.ts';
 import { patiently } from './patience.ts';
 import { filled, sendAction } from './request.ts';
+import { containerFor } from './select.ts';
 import { absentFrom, type DatabaseAccess, openSession, type RunningSet, withSession } from './session.ts';
 import type { MemberTransport } from './transport.ts';
 
@@ -105,9 +106,12 @@ async function queryOnce(
   const related = relatedSets(access, reports);
   const reported = related
     .flatMap(({ pods }) => pods)
-    .map(({ metadata: { name = '', uid }, status }) => {
+    .map(({ metadata: { name = '', uid }, spec, status }) => {
       const run = [uid, ...(status?.containerStatuses ?? []).map(({ restartCount }) => restartCount)].join('/');
-      return { ...factsOf(name, reports[name] ?? {}, profile, now()), run };
+      const facts = { ...factsOf(name, reports[name] ?? {}, profile, now()), run };
+      const container = containerFor(sets[0].set, profile, spec?.containers);
+      const discards = container && profile.whyDiscarded?.(facts, container);
+      return discards ? { ...facts, discards } : facts;
     });
   const members = await Promise.all(
     reported.map((each) =>

@@ -45,6 +45,19 @@ it.each([
   expect(effectOf(command, healthy())).toBe('keeps');
 });
 
+it.each([
+  ['has less room', { discards: { reason: 'MaxMemoryBelowUse', params: {}, message: 'it would evict keys' } }],
+  ['resumes a paused replay', { link: { known: true, value: { receiving: true, applying: false } } }],
+])('labels a restart that %s as a risk', (_, facts) => {
+  const observed = (own: object) => {
+    const [data] = reporting(false, { role: 'leader' }, {}, {}).reports;
+    const members = data.members.map((each) => (each.name === 'web-1' ? { ...each, ...own } : each));
+    return { ...healthy(), reports: [{ ...data, members }] };
+  };
+  const effects = [{}, facts].map((own) => effectOf('kubectl -n shop delete pod web-1', observed(own)));
+  expect(effects).toEqual(['keeps', 'risk']);
+});
+
 it('labels an unconfirmed loss as a risk', () => {
   expect(effectOf('kubectl -n shop delete pod web-1', misplaced({ envFrom: [{ secretRef: { name: 'db' } }] }))).toBe(
     'risk',

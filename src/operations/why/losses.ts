@@ -10,7 +10,7 @@ import { listed } from '../base/text.ts';
 import type { World } from '../base/world.ts';
 import { dataLossOf } from '../databases/data-loss.ts';
 import { partnersOf, roleOf } from '../databases/roles.ts';
-import { neededMembers } from '../members/may-stop.ts';
+import { unsafeToRestart } from '../members/may-stop.ts';
 
 /** Wraps a pod's spec in a StatefulSet, because the functions that recognize databases take a StatefulSet. */
 export function asSet(pod: Pod, world: World): StatefulSet {
@@ -57,7 +57,7 @@ export function fateOfMemory(pod: Pod, world: World): Fate {
 /** Returns the reason why the database needs this member now, if it does. */
 export function whyNeeded(set: StatefulSet, member: string, world: World): string | undefined {
   const data = reportsOf(set, world);
-  const needed = data && neededMembers(data, policySpec(policyOf(set, world)).maxLag);
+  const needed = data && unsafeToRestart(data, policySpec(policyOf(set, world)).maxLag);
   const why = needed?.find(({ name }) => name === member)?.why;
   return why && world.quoteInline(why.message);
 }

@@ -67,6 +67,29 @@ export const METHOD_OUTAGES: Record<string, Outage> = {
       await scene.sh(`${cli('SET key 1')}; rm -r /data/appendonlydir`);
     },
   },
+  'a client that requires TLS': {
+    says: /like pod app: server does not support SSL/,
+    async cause(scene) {
+      await scene.start(POSTGRESQL);
+      const DATABASE_URL = `postgres://postgres:${PASSWORD}@db/postgres?sslmode=require`;
+      await scene.runApplication('psql $DATABASE_URL -c "select 1"', /SSL/, { DATABASE_URL });
+    },
+  },
+  'a database number that Redis lacks': {
+    says: /like pod app: ERR DB index is out of range/,
+    async cause(scene) {
+      await scene.start(REDIS);
+      await scene.runApplication(cli('SELECT 20'), /out of range/, { REDIS_URL: `redis://:${PASSWORD}@db:6379/20` });
+    },
+  },
+  'a maxmemory that a restart would lower': {
+    says: /^db-0 cannot be stopped safely now: .*maxmemory/,
+    isRisk: true,
+    async cause(scene) {
+      await scene.start({ ...REDIS, start: REDIS.start.replace('--dir', '--maxmemory 3mb --dir') });
+      await scene.sh(`${cli('CONFIG SET maxmemory 0')}; ${cli('SETRANGE key 8000000 x')}`);
+    },
+  },
   'a server that listens only on loopback': {
     says: /^clients cannot connect to .*Connection refused/,
     cause: (scene) => scene.start({ ...POSTGRESQL, start: POSTGRESQL.start.replace("-h '*'", '') }),

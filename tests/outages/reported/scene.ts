@@ -24,6 +24,8 @@ export interface Server {
 export interface Outage {
   /** What the first finding, or its chain of causes, must say. */
   readonly says: RegExp;
+  /** Nothing is broken yet. */
+  readonly isRisk?: true;
   /** Resolves once the outage shows. */
   cause(scene: Scene): Promise<unknown>;
 }

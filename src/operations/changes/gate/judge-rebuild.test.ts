@@ -22,6 +22,13 @@ it.each([
   ['a follower that is ahead', { reports: { 2: { ...CUT, received: 90, ahead: 40 } } }, 'RebuildDiscards', 'yes'],
   ['a paused follower', { reports: { 2: { link: { applying: false } } } }, 'RebuildDiscards', 'yes'],
   ['a delayed follower', { reports: { 2: { link: { delayed: true } } } }, 'RebuildDiscards', 'yes'],
+  ['a follower of a newer term', { reports: { 2: { ...CUT, term: 9 } } }, 'RebuildDiscards', 'yes'],
+  [
+    'one of two followers of a newer term',
+    { reports: { 1: { ...CUT, term: 9 }, 2: { ...CUT, term: 9 } } },
+    'MemberTermOutdated',
+    'MemberTermOutdated',
+  ],
   ['a follower of an older term', { reports: { 2: { ...CUT, term: 1 } } }, 'RebuildDiscards', 'yes'],
   [
     'a follower with writes of its own',

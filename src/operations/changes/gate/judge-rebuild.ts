@@ -52,7 +52,7 @@ function whyUnproven(
   isRemembered: boolean,
 ): Reason | null {
   const data = snapshot.data!;
-  const { name, term } = report;
+  const { name } = report;
   if (data.history?.some(({ survivors }) => survivors?.includes(name)))
     return rebuilding.RebuildDiscards({ cause: gate.MayHoldLostData({}).message });
   // A member that does not respond may hold the only copy of some data, even if all other members look healthy. That
@@ -64,8 +64,9 @@ function whyUnproven(
       cause: `it does not answer, so its data was not examined${detail(errorOf(report).error)}`,
     });
   const latestTerm = newestTerm(data.members);
-  const outdated =
-    term !== null && term < latestTerm ? trouble.MemberTermOutdated({ member: name, term, latestTerm }) : null;
+  const [outdated = null] = [report, leader].flatMap(({ name: each, term }) =>
+    term !== null && term < latestTerm ? [trouble.MemberTermOutdated({ member: each, term, latestTerm })] : [],
+  );
   const errant = hasMore(report) ? report.healthy?.why : undefined;
   const cause = whyDiverged(report, data) ?? whyUnique(report) ?? errant ?? outdated;
   if (cause?.reason === 'IdentityDiffers')
@@ -129,7 +130,10 @@ function whyNotRebuild(
   if (leader === report) return rebuilding.RebuildOfLeader({});
   if (member === snapshot.facts.members[0] && whyRolesMayRevert(snapshot)) return rebuilding.RebuildOfFirst({});
   const source = allMembers(snapshot).find((each) => each.name === leader.name);
-  const unfit = source === undefined ? whyBusy(snapshot) : whyUnhealthy(source, snapshot);
+  // A member that was promoted by mistake is in a newer term than the leader. `whyUnproven` judges that.
+  const members = data.members.map((each) => (each === report && !data.votes ? { ...each, term: null } : each));
+  const unfit =
+    source === undefined ? whyBusy(snapshot) : whyUnhealthy(source, { ...snapshot, data: { ...data, members } });
   if (unfit !== null) return unfit;
   if (!isEmpty(report)) {
     if (isEmpty(leader)) return rebuilding.RebuildFromEmpty({ leader: leader.name });

@@ -70,25 +70,13 @@ export const passwordWritten = check({
         )
         .map(({ name }) => name);
       if (variables.length === 0) continue;
-      const env = [
-        { name: variables[0], value: null, valueFrom: { secretKeyRef: { name: target.name, key: 'password' } } },
-      ];
       return {
         says: reason(
           'PlainTextPassword',
           { container: container.name, variables },
           (p) => `container ${p.container} has ${listed(p.variables)} in plain text`,
         ),
-        ways: [
-          variables.length > 1
-            ? editSet(target, 'read the values from a Secret')
-            : patchContainer(
-                target,
-                container,
-                `store the value in Secret ${target.name} first, then read it from there`,
-                { env },
-              ),
-        ],
+        ways: [editSet(target, 'create a Secret with the same values, and then read them from it')],
       };
     }
     return null;

@@ -95,7 +95,9 @@ select json_build_object(
     or (select source in ('user', 'database', 'database user', 'client') from pg_settings where name = 'synchronous_commit')
     or exists (select from overrides where setting ~* '^synchronous_commit=(on|true|remote)')
     or exists (select from pg_stat_activity where wait_event = 'SyncRep'),
-  'waitsForApply', current_setting('synchronous_commit') = 'remote_apply',
+  'waitsForApply', current_setting('synchronous_commit') = 'remote_apply'
+    or exists (select from overrides where setting ~* '^synchronous_commit=remote_apply')
+      and exists (select from clients where wait_event = 'SyncRep' and query_start < now() - interval '10s'),
   'badSetting', nullif(current_setting('perdure.bad_setting', true), ''),
   'missingLibrary', nullif(current_setting('perdure.missing_library', true), ''),
   'limits', nullif(current_setting('perdure.limits', true), '')::json,

@@ -4,7 +4,7 @@ import { policyOf } from '../../base/facts/policy.ts';
 import { reportsOf } from '../../base/facts/reports.ts';
 import { reason } from '../../base/reason.ts';
 import { listed } from '../../base/text.ts';
-import { neededMembers } from '../../members/may-stop.ts';
+import { unsafeToRestart } from '../../members/may-stop.ts';
 
 /** According to the database itself, stopping a member would lose data or the quorum. */
 export const mayNotStop = cause({
@@ -13,7 +13,7 @@ export const mayNotStop = cause({
   applies(set, world) {
     const data = reportsOf(set, world);
     if (data === undefined) return null;
-    const needed = neededMembers(data, policySpec(policyOf(set, world)).maxLag);
+    const needed = unsafeToRestart(data, policySpec(policyOf(set, world)).maxLag);
     const [first] = needed;
     if (first === undefined) return null;
     return {

@@ -57,6 +57,20 @@ function denials(route: Route, clients: readonly ClientPod[], world: World): rea
   return [{ ...failed, pod: backends[0]?.metadata.name ?? '', message, affects: 'some' }];
 }
 
+/** The failures of clients that name a port which the Service lacks. A headless Service leads to any port. */
+const closedPorts = ({ service, clusterIP, ports }: Route, clients: readonly ClientPod[]): readonly ProbeStep[] =>
+  clients
+    .filter(({ port }) => clusterIP !== undefined && port !== undefined && !ports.includes(port))
+    .map(({ pod: { metadata }, port }) => ({
+      step: 'connect',
+      outcome: 'failed',
+      pod: metadata.name ?? '',
+      target: `Service ${service} port ${port}`,
+      message: `pod ${metadata.name} names that port, but the Service does not have it`,
+      // The pod may have settings for several components, and not use all of them.
+      affects: 'some',
+    }));
+
 /** The failure of a client that names a Service which does not exist. */
 export const withoutService = (name: string, clients: readonly ClientPod[]): readonly ProbeStep[] =>
   clients
@@ -144,9 +158,11 @@ export async function tryAsClient(prober: Prober, plan: ClientPlan, world: World
       add('connect', name, notTried('it has no Ready member'));
       continue;
     }
-    const clients = plan.clients.filter(({ service }) => service === route.service);
+    const named = plan.clients.filter(({ service }) => service === route.service);
+    // Another port of the Service may lead to a pooler or to Sentinel.
+    const clients = named.filter(({ port = route.port }) => port === route.port);
     if (!add('resolve', name, plan.resolved(route.host))) continue;
-    steps.push(...denials(route, clients, world));
+    steps.push(...closedPorts(route, named), ...denials(route, clients, world));
     const found = pathOf(route, prober, world);
     if (typeof found === 'string') {
       add('connect', name, notTried(found));
@@ -155,7 +171,10 @@ export async function tryAsClient(prober: Prober, plan: ClientPlan, world: World
     const connected = await connect(prober, route, found, plan);
     if (!add('connect', found.target, connected)) continue;
     const path = connected.outcome === 'passed' ? found : { ...found, address: found.direct };
-    for (const client of clients) if (client.login !== undefined) await logInAt(path, client.login, client);
+    for (const client of clients)
+      if (client.login !== undefined) await logInAt(path, client.login, client);
+      else if (!clients.some(({ pod, login }) => pod === client.pod && login))
+        add('login', `${path.target} like pod ${client.pod.metadata.name}`, notTried('its variables give no account'));
     for (const login of own ?? []) await logInAt(path, login);
     const hasResult = steps.some(({ step, outcome }) => step === 'login' && outcome !== 'not-tried');
     if (own !== undefined && !hasResult) add('login', path.target, await withoutAccount(prober, path.address));

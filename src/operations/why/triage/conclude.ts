@@ -30,6 +30,15 @@ const SYMPTOMS: ReadonlySet<string> = new Set([
 
 const KNOWN: ReadonlySet<string> = new Set(['clients-affected', 'service-broken']);
 
+/** Logins fail too if the leader has lost its data, and repairing them would send clients to it. */
+const DATA_LOSSES: ReadonlySet<string> = new Set([
+  'IdentityDiffers',
+  'AheadOfLeader',
+  'LeaderLostData',
+  'LeaderIdentityChanged',
+  'LeaderRewound',
+]);
+
 const isTrouble = (finding: Finding): boolean => isUnsolved(finding) || finding.severity === 'warning';
 
 const masked = (text: string, world: World): string => bounded(world.quoteInline(text), MAX_MESSAGE_LENGTH);
@@ -97,7 +106,12 @@ function withErrors(finding: Finding, triage: Triage, world: World): Finding | u
   }
   if (!SYMPTOMS.has(finding.cause) || !isAbout(finding.subject, triage, world)) return undefined;
   const pod = finding.subject.kind === 'Pod' ? finding.subject.name : undefined;
-  const groups = errorsOf(triage, world, pod).filter(({ isCurrent, rank }) => isCurrent || rank !== 'warning');
+  const all = errorsOf(triage, world, pod);
+  const current = all.filter(({ isCurrent }) => isCurrent);
+  // A member may log the cause of a lasting symptom only once.
+  const member = pod ?? String(finding.params.member);
+  const earlier = all.filter(({ isCurrent, rank, pods }) => !isCurrent && rank !== 'warning' && pods.includes(member));
+  const groups = current.some(({ rank }) => rank !== 'warning') ? current : [...current, ...earlier];
   if (groups.length === 0) return undefined;
   // The usual message guesses that the leader is in another StatefulSet.
   const says = finding.reason === 'NoLeader' ? 'there is no leader' : finding.says;
@@ -170,6 +184,7 @@ function concluded(findings: readonly Finding[], triage: Triage, world: World): 
   const readOnly = own.some(({ severity }) => severity === 'blocks') ? undefined : readOnlyFinding(triage, world);
   const ordered = [
     ...rest.filter((finding) => finding.reason === 'OperationUnfinished'),
+    ...rest.filter((finding) => failure !== undefined && DATA_LOSSES.has(finding.reason)),
     ...(failure === undefined ? [] : [withOtherErrors(failure, triage, world)]),
     ...(readOnly === undefined ? [] : [readOnly]),
     // A rule that knows the trouble has a fix for it, so it comes before the quote.

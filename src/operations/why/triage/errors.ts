@@ -78,6 +78,18 @@ function entriesIn({ text, hasEnded }: TimedLog, format: LogFormat | undefined):
   return [...errors, { level: '', rank: 'warning', message: message.join(' | '), at: end.at, details: [] }];
 }
 
+/** Leaves out what a run logged long before its end, and the warnings of a start that no readiness probe covers. */
+function relevantIn(log: TimedLog, pod: Pod, format: LogFormat | undefined): readonly Entry[] {
+  const entries = entriesIn(log, format);
+  if (log.hasEnded) {
+    const end = parseTime(log.text.trimEnd().split('\n').at(-1)?.split(' ', 1)[0]);
+    return entries.filter(({ at }) => !(end - at > QUIET_MS));
+  }
+  const { spec, status } = containersOf(pod).find((each) => each.spec.name === log.container) ?? {};
+  const startedAt = spec?.readinessProbe === undefined ? parseTime(status?.state?.running?.startedAt) : Number.NaN;
+  return entries.filter(({ rank, at }) => !(rank === 'warning' && at - startedAt < SETTLE_MS));
+}
+
 /** The text without its numbers, addresses and IDs. */
 const shapeOf = ({ level, message }: Entry): string =>
   `${level} ${message.replace(/\b[\da-f]*\d[\da-f]*\b|\d+/gi, '0')}`;
@@ -151,7 +163,7 @@ export function errorsOf(triage: Triage, world: World, only?: string): readonly 
     const pod = world.pod(triage.namespace, log.pod);
     if (pod === undefined || (only !== undefined && log.pod !== only)) continue;
     const shapes = new Map<string, Entry[]>();
-    for (const entry of entriesIn(log, format))
+    for (const entry of relevantIn(log, pod, format))
       if ((log.hasEnded || entry.at > readyAt(pod)) && !isOwnAttempt(entry, pod))
         append(shapes, shapeOf(entry), [entry]);
     for (const [shape, entries] of shapes) {

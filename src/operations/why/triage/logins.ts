@@ -11,6 +11,7 @@ export interface Login {
   readonly user: string;
   readonly password: string;
   readonly database: string;
+  readonly needsTls?: boolean;
   /** The Secret that holds the password. */
   readonly secret: string | undefined;
   readonly isAdmin: boolean;
@@ -20,6 +21,8 @@ export interface Login {
 export interface ClientPod {
   readonly pod: Pod;
   readonly service: string;
+  /** Undefined if its variables name none. */
+  readonly port: number | undefined;
   /** Undefined unless the pod's variables give both the user and the password. */
   readonly login: Login | undefined;
 }
@@ -62,6 +65,8 @@ function serviceIn(host: string, services: readonly string[], namespace: string)
 
 interface Setting {
   readonly host: string;
+  readonly port: string | undefined;
+  readonly sslMode: string | null | undefined;
   readonly user: string | undefined;
   readonly password: string | undefined;
   readonly database: string;
@@ -72,9 +77,10 @@ function fromUrl({ text = '', secret }: Value, driver: ClientDriver): readonly S
   const [, scheme = '', rest] = /^([\w:+]+):\/\/(\S+)$/.exec(text.trim()) ?? [];
   if (!driver.schemes.test(scheme)) return [];
   try {
-    const { hostname: host, username, password, pathname } = new URL(`db://${rest}`);
+    const { hostname: host, port, username, password, pathname, searchParams } = new URL(`db://${rest}`);
     const [user, plain, database = ''] = [username, password, pathname.slice(1)].map(decodeURIComponent);
-    return [{ host, user, password: plain || undefined, database, secret: secret?.name }];
+    const sslMode = searchParams.get('sslmode');
+    return [{ host, port, sslMode, user, password: plain || undefined, database, secret: secret?.name }];
   } catch {
     return [];
   }
@@ -89,7 +95,10 @@ function fromGroup(name: string, values: Values): readonly Setting[] {
     endings.map((ending) => settingOf(values, prefix + ending)).find(Boolean);
   const password = first('PASSWORD', 'PASS', 'PASSWD', 'PWD');
   const [user, database = ''] = [first('USER', 'USERNAME'), first('DATABASE', 'DB', 'DBNAME', 'NAME')].map(textOf);
-  return [{ host, user, password: textOf(password), database, secret: password?.secret?.name }];
+  // A plain PORT is usually the application's own.
+  const port = /:(\d+)$/.exec(host.trim())?.[1] ?? (prefix === '' ? undefined : textOf(first('PORT')));
+  const sslMode = textOf(first('SSLMODE', 'SSL_MODE'));
+  return [{ host, port, sslMode, user, password: textOf(password), database, secret: password?.secret?.name }];
 }
 
 /** The connections to these Services that a pod's variables describe. */
@@ -103,15 +112,15 @@ export function clientsIn(
     const values = valuesIn(container, pod.spec, sources);
     return [...values].flatMap(([name, value]) => [...fromUrl(value, driver), ...fromGroup(name, values)]);
   });
-  return settings.flatMap(({ host, user, password, database, secret }): readonly ClientPod[] => {
+  return settings.flatMap(({ host, port, sslMode, user, password, database, secret }): readonly ClientPod[] => {
     const service = serviceIn(host, services, pod.metadata.namespace ?? '');
     if (service === undefined) return [];
     const isKnown =
       password !== undefined &&
       (Boolean(user) || driver.mayBeOpen) &&
       ![user ?? '', password, database].some(isUnexpanded);
-    return [
-      { pod, service, login: isKnown ? { user: user ?? '', password, database, secret, isAdmin: false } : undefined },
-    ];
+    const needsTls = /^(require|verify-)/.test(sslMode ?? '');
+    const login = isKnown ? { user: user ?? '', password, database, needsTls, secret, isAdmin: false } : undefined;
+    return [{ pod, service, port: Number(port) || undefined, login }];
   });
 }

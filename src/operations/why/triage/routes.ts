@@ -14,6 +14,8 @@ export interface Route {
   readonly clusterIP: string | undefined;
   /** The port that clients connect to. */
   readonly port: number;
+  /** All ports of the Service. */
+  readonly ports: readonly number[];
   /** The members' port. */
   readonly targetPort: number;
   /** The Ready members behind the Service. */
@@ -59,6 +61,7 @@ export function routesTo(members: readonly Pod[], usual: number, world: World): 
         host: `${name}.${namespace}.svc`,
         clusterIP,
         port: clusterIP === undefined ? targetPort : port,
+        ports: ports.map((each) => each.port),
         targetPort,
         backends: pods.filter(isServing),
         hasUnready: service.spec.publishNotReadyAddresses === true && !pods.every(isServing),

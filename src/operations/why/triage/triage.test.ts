@@ -181,6 +181,25 @@ describe('as a client', () => {
     expect(first).toMatchObject({ says: expect.stringMatching(/has expired\)$/), ways: [], because: [] });
   });
 
+  it("uses a client's own port and TLS mode, and says if it knows no account", async () => {
+    const withUrl = (value: string) => {
+      const containers = [{ name: 'app', env: [{ name: 'URL', value }] }];
+      return why({ objects: { pods: [{ ...APP, spec: { ...APP.spec, containers } }] } });
+    };
+    const wrongPort = await withUrl('postgres://app:app-password@db:5433/shop');
+    expect(wrongPort.first).toMatchObject({ severity: 'warning', params: { target: 'Service db port 5433' } });
+    expect(wrongPort.logins).toEqual([`postgres:${PASSWORD}`]);
+    const { commands, state } = await withUrl('postgres://app:app-password@db:5432/shop?sslmode=verify-full');
+    expect([state, commands.filter((each) => each.endsWith('5432 require')).length]).toEqual(['fine', 1]);
+    expect((await withUrl('postgres://app@db/shop')).text).toMatch(/not tried .* like pod app: its variables give no/);
+  });
+
+  it('puts a leader with other data before the logins that fail because of it', async () => {
+    const members = [LEADER, {}].map((each, n) => ({ ...each, identity: { known: true, value: { id: `${n}` } } }));
+    const { findings } = await why({ members, login: () => REJECTED });
+    expect(findings.slice(0, 2).map(({ reason }) => reason)).toEqual(['IdentityDiffers', 'LoginFails']);
+  });
+
   it('does not take a missing hairpin route for an outage', async () => {
     expect((await why({ probes: { 'port:10.0.0.9': 'failed timed out' } })).state).toBe('fine');
     expect((await why({ probes: { 'port:10.0.0.9': 'failed Connection refused' } })).first?.reason).toBe(
@@ -247,6 +266,11 @@ describe('errors', () => {
     expect(first?.because[0]?.says).toMatch(
       /^possible cause, last logged 40s ago: web-0 reports ERROR "Permission denied \| Reason: Forbidden"; FATAL/,
     );
+  });
+
+  it('gives no error that has stopped as the cause of a missing leader', async () => {
+    const { first } = await why({ members: [{}, {}, {}], log: repeated(logged('ERROR', 'odd'), [300, 290, 280]) });
+    expect(first).toMatchObject({ reason: 'NoLeader', because: [] });
   });
 
   it('groups and counts an error that no rule knows, without its statement, detail or secrets', async () => {

@@ -43,6 +43,8 @@ definitions() (
   names=$(sql --raw -e "$session SELECT table_name $tables AND table_schema = 'sys' ORDER BY 1") || exit
   [ -n "$names" ] || exit 0
   echo 'CREATE DATABASE IF NOT EXISTS sys; USE sys;'
+  # The dump program rejects this option without --all-databases.
+  for option; do shift; case $option in --ignore-database=*) ;; *) set -- "$@" "$option" ;; esac; done
   printf '%s\n' "$names" | while IFS= read -r name; do connect "$dump" "$@" --skip-routines --skip-events -- sys "$name" || exit; done
 )
 schema() {

@@ -5,7 +5,7 @@ import { psql } from '../login.ts';
 const ATTEMPT = `PATH=\${PATRONI_POSTGRESQL_BIN_DIR:+$PATRONI_POSTGRESQL_BIN_DIR:}$PATH
 unset PGHOSTADDR PGSERVICE PGOPTIONS PGTARGETSESSIONATTRS
 export PGHOST="$to_host" PGPORT="$to_port" PGUSER="\${to_user:-postgres}" PGPASSWORD="$to_password" PGPASSFILE=/nonexistent
-export PGDATABASE="\${to_database:-postgres}" PGAPPNAME=perdure PGCONNECT_TIMEOUT=5 PGSSLMODE=prefer
+export PGDATABASE="\${to_database:-postgres}" PGAPPNAME=perdure PGCONNECT_TIMEOUT=5 PGSSLMODE="$1"
 report bounded psql -XAtqw -c "select '${READ_ONLY}' || case when pg_is_in_recovery() then 'the server is a standby'
   else 'default_transaction_read_only is on' end where current_setting('transaction_read_only')::bool"`;
 
@@ -21,13 +21,16 @@ export const postgresqlClient: ClientDriver = {
   schemes: /^(jdbc:)?postgres(ql)?(\+\w+)?$/,
   conventions: postgresqlAccounts.conventions,
   databases: ['POSTGRES_DB', 'POSTGRES_DATABASE', 'POSTGRESQL_DATABASE'],
-  attempt: async (...args) => (await attemptWith([ATTEMPT], ...args))?.replace(PREAMBLE, '') ?? null,
+  attempt: async (session, from, attempt) => {
+    const error = await attemptWith([ATTEMPT], session, from, attempt, attempt.needsTls ? 'require' : 'prefer');
+    return error?.replace(PREAMBLE, '') ?? null;
+  },
   restrictions: psql(RESTRICTIONS),
   errors: {
     inconclusive:
       /valid client certificate|certificate authentication|GSSAPI|SSL error|rejects connection for host "[^"]*", user "postgres"/,
     rejected: /authentication failed|no password supplied|pg_hba\.conf|role "[^"]*" does not exist/,
-    server: /\b(ERROR|FATAL|PANIC): /,
+    server: /\b(ERROR|FATAL|PANIC): |server does not support SSL/,
   },
   mayBeUnused: /pg_hba\.conf|database "[^"]*" does not exist/,
   rejectsAddress: /pg_hba\.conf (?:entry|rejects connection) for host "([^"]+)"/,

@@ -15,6 +15,10 @@ ping() {
   reply=$(cli -h "$to_host" PING 2>&1) || { status=$?; echo "$reply"; return $status; }
   case $reply in PONG | *NOPERM*) ;; *) printf '%s\\n' "$reply" | sed -n 1p; return 1 ;; esac
   [ "$reply" = PONG ] || return 0
+  case $to_database in '' | 0 | *[!0-9]*) ;; *)
+    reply=$(cli -h "$to_host" SELECT "$to_database" 2>&1)
+    case $reply in *'out of range'*) printf '%s\\n' "$reply" | sed -n 1p; return 1 ;; esac ;;
+  esac
   case $(cli -h "$to_host" INFO replication 2>&1) in *slave_read_only:1*) echo '${READ_ONLY}the server is a replica' ;; esac
 }
 report ping`;
