@@ -113,6 +113,15 @@ describe.skipIf(subject.programs().includes(null))(`a dump of ${flavor}`, () => 
       expect(copy.ask('SELECT n FROM s.y')).toBe('1\n2\n');
     });
 
+    it("still has the user's tables in sys", () => {
+      source.ask('CREATE TABLE sys.own (n INT); INSERT INTO sys.own VALUES (4711)');
+      try {
+        expect(String(source.backUp().data)).toMatch(/INSERT INTO `own` VALUES\s*\(4711\)/);
+      } finally {
+        source.ask('DROP TABLE sys.own');
+      }
+    });
+
     it('refuses if one of them has a table, which could not be restored', () => {
       source.ask('CREATE TABLE `#mysql50#lost+found`.t (n INT)');
       try {
