@@ -1,7 +1,8 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { DataDirectory } from '../cluster/data-directory.ts';
 import { reach } from './reach.ts';
 
 const SERVER = 'https://127.0.0.1:1';
@@ -32,6 +33,18 @@ it("reads from kubectl's cluster if there is no local one, and says so", async (
 it('writes to no cluster that was not named', async () => {
   await expect(reach(options())).rejects.toThrow('--context');
   expect((await reach({ ...options(), context: 'prod' })).connection.server).toBe(SERVER);
+});
+
+it('says so if PERDURE_DATA_DIR overrides KUBECONFIG', async () => {
+  const write = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
+  vi.spyOn(DataDirectory.prototype, 'running').mockReturnValue({} as never);
+  cpSync(join(home, '.kube', 'config'), join(options().dataDir, 'kubeconfig'));
+  vi.stubEnv('PERDURE_DATA_DIR', options().dataDir);
+  await reach({ ...options(), dataDirNamed: true });
+  expect(write).not.toHaveBeenCalled();
+  vi.stubEnv('KUBECONFIG', join(home, '.kube', 'config'));
+  await reach({ ...options(), dataDirNamed: true });
+  expect(write).toHaveBeenCalledWith(expect.stringContaining('overrides KUBECONFIG'));
 });
 
 it('does not switch clusters when the local one is only stopped', async () => {

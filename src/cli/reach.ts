@@ -136,7 +136,11 @@ function kubeconfigsOf(
   const directory = dataDirectory(options);
   requireRunning(directory);
   const { KUBECONFIG, PERDURE_DATA_DIR } = process.env;
-  if (KUBECONFIG && PERDURE_DATA_DIR === options.dataDir && dataDirOf(usual) !== directory.path)
+  if (
+    KUBECONFIG &&
+    PERDURE_DATA_DIR === options.dataDir &&
+    !usual.some((path) => resolve(path) === directory.kubeconfig)
+  )
     process.stderr.write(
       `Using the local cluster in ${directory.path}, because PERDURE_DATA_DIR overrides KUBECONFIG.\n`,
     );

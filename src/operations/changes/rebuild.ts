@@ -55,9 +55,11 @@ const ANSWERED = [
     'RestartResumesReplay',
     'WrongUpstream',
     'MemberNotReady',
-    'MemberTermOutdated',
   ],
 ];
+
+/** How a DataPolicy sees a member that was once promoted, and is now in a newer term than the leader. */
+const IN_NEWER_TERM = ['OnlyCopy', 'MemberTermOutdated'];
 
 /**
  * Whether the member may still be syncing after an earlier rebuild, whose old volumes are `kept`. A sync can outlast
@@ -99,7 +101,10 @@ async function plan(run: Run, view: View, options: RebuildOptions, earlier: Chan
       `replication refills only the database's own volumes. Name those among ${templates.join(', ')} with --claim`,
     );
   const isRemembered = hasPolicy(view) && (view.policy.status?.history ?? []).length > 0;
-  const gate = { judge: judgeRebuild({ discard, isRemembered }), answers: ANSWERED };
+  const gate = {
+    judge: judgeRebuild({ discard, isRemembered }),
+    answers: discard ? [...ANSWERED, ...IN_NEWER_TERM] : ANSWERED,
+  };
   const stop = await planStops(run, view, [member], gate);
   const names = templates.map((template) => `${template}-${name}`);
   const bindings = await Promise.all(
