@@ -46,7 +46,7 @@ describe.skipIf(!canRun)('--in-cluster', () => {
     expect(await sh(kube, digest)).toBe(saved);
     await sh(kube, fill(1));
     saved = await sh(kube, digest);
-    const result = await site.run(args);
+    const result = await site.spawn(args).done;
     expect(await sh(kube, digest)).toBe(saved);
     return result;
   }
@@ -76,7 +76,11 @@ describe.skipIf(!canRun)('--in-cluster', () => {
       /did not start/,
     );
     await leavesNothing();
-    expect(await finishesAlone(restore, 'swap its volumes')).toMatchObject({ verified: true });
+    // The data has changed since, so the Job's success is reported, but is not this command's.
+    expect(await finishesAlone(restore, 'swap its volumes')).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining("an earlier command's Job succeeded"),
+    });
     await leavesNothing();
   });
 
@@ -87,7 +91,7 @@ describe.skipIf(!canRun)('--in-cluster', () => {
     await jobs.ok(['delete', 'jobs', '--all']);
     expect(await done).toMatchObject({ code: 1, stderr: expect.stringContaining('the Job was deleted') });
     await leavesNothing();
-    await finishesAlone(move, 'copy data-db-0');
+    expect(await finishesAlone(move, 'copy data-db-0')).toMatchObject({ code: 0 });
     expect((await kube.json(['get', 'pod/db-0'])).spec.nodeName).toBe(node);
     await leavesNothing();
   });

@@ -113,13 +113,14 @@ describe.skipIf(subject.programs().includes(null))(`a dump of ${flavor}`, () => 
       expect(copy.ask('SELECT n FROM s.y')).toBe('1\n2\n');
     });
 
-    it("still has the user's tables in sys", () => {
+    it("still has the user's tables in sys", async () => {
       source.ask('CREATE TABLE sys.own (n INT); INSERT INTO sys.own VALUES (4711)');
-      try {
-        expect(String(source.backUp().data)).toMatch(/INSERT INTO `own` VALUES\s*\(4711\)/);
-      } finally {
-        source.ask('DROP TABLE sys.own');
-      }
+      onTestFinished(() => void source.ask('DROP TABLE sys.own'));
+      const copy = await Server.create(subject);
+      onTestFinished(() => copy.remove());
+      copy.load(source.backUp());
+      await copy.start();
+      expect(copy.ask('SELECT n FROM sys.own')).toBe('4711\n');
     });
 
     it('refuses if one of them has a table, which could not be restored', () => {
