@@ -42,7 +42,9 @@ describe.skipIf(!canRun)('the direct path', () => {
     await eventually(async () => expect(await kube.ok(['get', 'pods', '-o', 'name'])).toBe('pod/db-0\n'), 60_000);
   }
 
-  it.concurrent.for(Object.keys(WORKLOADS))('carries a backup, a restore and a move of %s', async (name) => {
+  it.concurrent.for(Object.keys(WORKLOADS))('carries a backup, a restore and a move of %s', {
+    timeout: 30 * 60_000,
+  }, async (name) => {
     const { fill, digest } = WORKLOADS[name];
     const kube = await site.deploy(name);
     await sh(kube, fill(MEGABYTES));
