@@ -57,6 +57,7 @@ describe.skipIf(!kubectl || process.getuid() !== 0 || images.includes(null))('wh
       await outage.cause(scene);
       const { state, first, text } = await ask(scene);
       expect(first, text).toMatch(outage.says);
+      if (outage.shows) expect(text).toMatch(outage.shows);
       expect(state === 'fine', text).toBe(outage.isRisk === true);
     });
 

@@ -193,10 +193,10 @@ export interface MemberFacts extends SafetyFacts {
    */
   readonly memory?: { readonly used: number; readonly limit: number; readonly configured?: string };
   /**
-   * Why a restart with the member's present settings would discard data. It is not an objection to every restart,
-   * because a new pod template may be the cure.
+   * Why a restart with the member's present settings would discard data or fail. It is not an objection to every
+   * restart, because a new pod template may be the cure.
    */
-  readonly discards?: Reason;
+  readonly restartHarm?: Reason;
   /** Where the member writes its data, as a path in its container. */
   readonly directory?: string;
   /**

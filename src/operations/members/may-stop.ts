@@ -89,7 +89,7 @@ export function neededMembers(data: SetDataFacts, maxLag = 0): readonly Needed[]
 export function unsafeToRestart(data: SetDataFacts, maxLag: number): readonly Needed[] {
   const all = neededMembers(data, maxLag);
   return data.members.flatMap((member) => {
-    const why = all.find(({ name }) => name === member.name)?.why ?? member.discards ?? whyStateIsKept(member);
+    const why = all.find(({ name }) => name === member.name)?.why ?? member.restartHarm ?? whyStateIsKept(member);
     return why === null || why.reason === 'FactUnknown' ? [] : [{ name: member.name, why }];
   });
 }
@@ -137,7 +137,7 @@ export function whyOtherObjects(
 /** Whether one member may stop now, as far as the members' reports go. Null if a fact is missing. */
 export function mayStop(member: MemberFacts, data: SetDataFacts, maxLag = 0): boolean | null {
   const { name, role, received, term, persistent } = member;
-  if (objectionToStop(member) !== null || member.discards !== undefined) return false;
+  if (objectionToStop(member) !== null || member.restartHarm !== undefined) return false;
   if (data.verdicts === true ? member.mayStop === undefined : role === null) return null;
   if (whyDataLost(data) || whySplit(data) || neededMembers(data, maxLag).some((each) => each.name === name))
     return false;

@@ -110,8 +110,8 @@ async function queryOnce(
       const run = [uid, ...(status?.containerStatuses ?? []).map(({ restartCount }) => restartCount)].join('/');
       const facts = { ...factsOf(name, reports[name] ?? {}, profile, now()), run };
       const container = containerFor(sets[0].set, profile, spec?.containers);
-      const discards = container && profile.whyDiscarded?.(facts, container);
-      return discards ? { ...facts, discards } : facts;
+      const restartHarm = container && profile.whyDiscarded?.(facts, container);
+      return restartHarm ? { ...facts, restartHarm } : facts;
     });
   const members = await Promise.all(
     reported.map((each) =>

@@ -46,7 +46,7 @@ it.each([
 });
 
 it.each([
-  ['has less room', { discards: { reason: 'MaxMemoryBelowUse', params: {}, message: 'it would evict keys' } }],
+  ['has less room', { restartHarm: { reason: 'MaxMemoryBelowUse', params: {}, message: 'it would evict keys' } }],
   ['resumes a paused replay', { link: { known: true, value: { receiving: true, applying: false } } }],
 ])('labels a restart that %s as a risk', (_, facts) => {
   const observed = (own: object) => {

@@ -36,7 +36,11 @@ export function headline(
     const steps = world.observed.triage?.flatMap((triage) => triage.steps) ?? [];
     if (!steps.some(({ step, outcome }) => step === 'login' && outcome === 'passed'))
       return `no blocker found, ${counts}, not tried as a client`;
-    return `${Object.keys(world.observed.unseen).length > 0 ? 'no blocker found' : 'nothing blocks it'}, ${counts}`;
+    // Another account's login says nothing about a client whose own could not be tried.
+    const isUntried = steps.some(
+      (each) => each.step === 'login' && each.outcome === 'not-tried' && each.affects === 'all',
+    );
+    return `${isUntried || Object.keys(world.observed.unseen).length > 0 ? 'no blocker found' : 'nothing blocks it'}, ${counts}`;
   };
   switch (kind) {
     case 'StatefulSet': {

@@ -45,6 +45,7 @@ export const METHOD_OUTAGES: Record<string, Outage> = {
   },
   'a library that the next start lacks': {
     says: /lacks pg_stat_statments of shared_preload_libraries/,
+    shows: /db-0 +leader .* no +\d+s/,
     async cause(scene) {
       await scene.start(POSTGRESQL);
       await sql(scene, 'alter system set shared_preload_libraries = auto_explain, pg_stat_statments');

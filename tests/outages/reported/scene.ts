@@ -24,6 +24,8 @@ export interface Server {
 export interface Outage {
   /** What the first finding, or its chain of causes, must say. */
   readonly says: RegExp;
+  /** What the rest of the output must have. */
+  readonly shows?: RegExp;
   /** Nothing is broken yet. */
   readonly isRisk?: true;
   /** Resolves once the outage shows. */

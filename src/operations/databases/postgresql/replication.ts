@@ -151,6 +151,7 @@ export const hazardsOf = (
 ): Report => ({
   ...(role && { mayStop: unless(why.PostgresRoleLapsed({ member, role })) }),
   ...(place && { mayStop: unless(why.PostgresBadSetting({ member, place })) }),
+  ...(library && { restartHarm: why.PostgresLibraryMissing({ member, library }) }),
   ...(slots.length === 0 && { standalone: true }),
   retained: slots.map(({ name, bytes, active }) => ({ name, bytes, active })),
   notices: [

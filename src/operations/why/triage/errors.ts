@@ -52,8 +52,11 @@ function entriesIn({ text, hasEnded }: TimedLog, format: LogFormat | undefined):
     const at = parseTime(time);
     return Number.isNaN(at) ? [] : [{ at, line: rest }];
   });
+  const end = lines.at(-1);
+  // What a run logged long before its end did not end it.
+  const since = hasEnded && end !== undefined ? end.at - QUIET_MS : 0;
   let last: Entry | undefined;
-  for (const { at, line } of lines) {
+  for (const { at, line } of lines.filter((each) => each.at >= since)) {
     // An indented line continues a statement or a stack trace.
     if (/^\s/.test(line)) continue;
     const parsed = format?.parse(line) ?? COMMON_FORMAT.parse(line);
@@ -71,20 +74,16 @@ function entriesIn({ text, hasEnded }: TimedLog, format: LogFormat | undefined):
   const errors = entries.filter(
     ({ rank, message }) => rank !== 'info' && !format?.routine?.test(message) && !message.includes(PROBE_USER),
   );
-  const end = lines.at(-1);
   if (!hasEnded || end === undefined || errors.some(({ rank }) => rank !== 'warning')) return errors;
   // A program that exits without a labelled error usually gives the reason last.
   const message = lines.slice(-LAST_LINES).map(({ line }) => line.trim());
   return [...errors, { level: '', rank: 'warning', message: message.join(' | '), at: end.at, details: [] }];
 }
 
-/** Leaves out what a run logged long before its end, and the warnings of a start that no readiness probe covers. */
+/** Leaves out the warnings of a start that no readiness probe covers. */
 function relevantIn(log: TimedLog, pod: Pod, format: LogFormat | undefined): readonly Entry[] {
   const entries = entriesIn(log, format);
-  if (log.hasEnded) {
-    const end = parseTime(log.text.trimEnd().split('\n').at(-1)?.split(' ', 1)[0]);
-    return entries.filter(({ at }) => !(end - at > QUIET_MS));
-  }
+  if (log.hasEnded) return entries;
   const { spec, status } = containersOf(pod).find((each) => each.spec.name === log.container) ?? {};
   const startedAt = spec?.readinessProbe === undefined ? parseTime(status?.state?.running?.startedAt) : Number.NaN;
   return entries.filter(({ rank, at }) => !(rank === 'warning' && at - startedAt < SETTLE_MS));

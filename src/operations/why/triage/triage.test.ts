@@ -191,7 +191,9 @@ describe('as a client', () => {
     expect(wrongPort.logins).toEqual([`postgres:${PASSWORD}`]);
     const { commands, state } = await withUrl('postgres://app:app-password@db:5432/shop?sslmode=verify-full');
     expect([state, commands.filter((each) => each.endsWith('5432 require')).length]).toEqual(['fine', 1]);
-    expect((await withUrl('postgres://app@db/shop')).text).toMatch(/not tried .* like pod app: its variables give no/);
+    const { text, headline } = await withUrl('postgres://app@db/shop');
+    expect(text).toMatch(/not tried .* like pod app: its variables give no/);
+    expect(headline).toMatch(/^no blocker found/);
   });
 
   it('puts a leader with other data before the logins that fail because of it', async () => {
