@@ -15,6 +15,7 @@ import { unfinishedWork } from './custody/unfinished.ts';
 import { setsAbout } from './why/coverage.ts';
 import { type Chain, inspect, type Observed, parseSubject, type Subject } from './why/index.ts';
 import { withReports } from './why/query-sets.ts';
+import { readRestartEffects } from './why/restart-effects.ts';
 import { withTriage } from './why/triage/gather.ts';
 
 export interface ExplainOptions {
@@ -51,10 +52,12 @@ export async function explain(options: ExplainOptions, given: OperationContext):
   const sets = setsAbout(subject, new World(objects, clock.now()));
   const reported = await withReports(objects, sets, context);
   const observed = await withTriage(reported, subject.kind === 'PersistentVolumeClaim' ? [] : sets, context);
-  return forUser(
+  const chain = forUser(
     () => explainWithChecks(subject, observed, clock.now()),
     () => hint(subject, observed),
   );
+  const restartEffects = await readRestartEffects(chain, new World(observed, clock.now()), context);
+  return restartEffects ? explainWithChecks(subject, { ...observed, restartEffects }, clock.now()) : chain;
 }
 
 /** @throws OperationError if the StatefulSet is missing because a change or restore has not finished */

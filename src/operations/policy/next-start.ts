@@ -1,7 +1,10 @@
 // Asks a server what it would load at its next start.
 
+import { readSources } from '../accounts/sources.ts';
+import type { Context } from '../base/context.ts';
 import { changesWithPod, mountHolding, outlivesPod } from '../base/facts/lasting.ts';
 import type { Container, Pod, StatefulSet } from '../base/observed.ts';
+import { unlessForbidden } from '../base/reads.ts';
 import type { Reason } from '../base/reason.ts';
 import { shortened } from '../base/text.ts';
 import { restartOf } from '../databases/day-two.ts';
@@ -64,6 +67,31 @@ export async function byNextStart(
     ({ message }: Error) => ({
       dangers: [`it is not known whether ${member} loads the same data again: ${shortened(message)}`],
       notes: [],
+    }),
+  );
+}
+
+/** The text of a pod template, and of the ConfigMaps and Secrets that it uses, as far as the user may read them. */
+async function declaredBy(context: Context, set: StatefulSet): Promise<string> {
+  const sources = await readSources(context, set.metadata.namespace ?? '', [set]).catch(unlessForbidden);
+  const files = [...(sources?.values() ?? [])].flatMap((entries) => Object.values(entries));
+  return [JSON.stringify(set.spec.template.spec).replaceAll('\\n', ' '), ...files].join('\n');
+}
+
+/** Finds the running settings of a member that a restart would change. */
+export async function bySettings(
+  database: DatabaseClient,
+  context: Context,
+  view: Queried,
+  member: string,
+): Promise<SideEffects> {
+  const check = restartOf(view.snapshot.profile?.name).settings;
+  if (check === undefined) return { dangers: [], notes: [] };
+  return database.exec(view, member, check.command).then(
+    (printed) => check.judge(printed, member, () => declaredBy(context, view.snapshot.facts.set)),
+    ({ message }: Error) => ({
+      notes: [],
+      dangers: [`it is not known whether ${member} keeps its settings: ${shortened(message)}`],
     }),
   );
 }

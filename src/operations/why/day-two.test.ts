@@ -26,7 +26,7 @@ const provisioned = changed(healthy(), {
   volumes: [0, 1, 2].map((each) => volume(each, { metadata: { annotations } })),
 });
 const worldOf = (parts = {}, reports = [snapshotOf({}).data!]) =>
-  new World({ ...changed(provisioned, parts), reports }, NOW);
+  new World({ ...changed(provisioned, parts), reports, restartEffects: { 'shop/web-1': [] } }, NOW);
 const ROLLING = { statefulSets: [set({ status: { updateRevision: NEW } })] };
 const MISPLACED = pod(1, { spec: { containers: [container({ env: [] })] } });
 

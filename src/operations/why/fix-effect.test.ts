@@ -16,8 +16,10 @@ function misplaced(part: object = {}): Observed {
   return changed(healthy(), { pods: [pod(1, { spec: { containers } })] });
 }
 
+const HARMLESS = { 'shop/web-0': [], 'shop/web-1': [], 'shop/web-2': [] };
+
 const dataOf = (commands: readonly string[], observed: Observed) =>
-  withDataEffects([fix('', commands)], 'shop', new World(observed, NOW)).at(-1)!.data;
+  withDataEffects([fix('', commands)], 'shop', new World({ restartEffects: HARMLESS, ...observed }, NOW)).at(-1)!.data;
 
 const effectOf = (command: string, observed: Observed): string => dataOf([command], observed).kind;
 
@@ -87,6 +89,15 @@ it.each([
   const reports =
     persistent === undefined ? [] : reporting(false, { role: 'leader', persistent }, saved, saved).reports;
   expect(effectOf(RESTART, { ...redis, reports })).toBe(effect);
+});
+
+it.each([
+  [{ 'shop/web-1': ['a restart of web-1 empties its MEMORY tables: a.b'] }, /^risk: .*MEMORY tables: a\.b$/],
+  [{ 'shop/web-1': [], 'shop/web-0': ['a restart of web-0 undoes a setting'] }, /^keeps data$/],
+  [undefined, /^risk: .*not checked/],
+])('labels a restart by what its server has reported: %j', (restartEffects, label) => {
+  const observed = { ...healthy(), ...reporting(false, { role: 'leader' }, {}, {}), restartEffects };
+  expect(dataText(dataOf(['kubectl -n shop delete pod web-1'], observed))).toMatch(label);
 });
 
 it('counts the claims that go with the pods', () => {

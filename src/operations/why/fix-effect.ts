@@ -9,7 +9,7 @@ import { listed, namesOf } from '../base/text.ts';
 import type { World } from '../base/world.ts';
 import { targetsOf } from './command-targets.ts';
 import { OVERRIDE_RISK, SPLIT_BRAIN_RISK } from './fixes.ts';
-import { type Fate, fateOfFiles, fateOfMemory, threatToPeers, whyNeeded } from './losses.ts';
+import { effectsOfRestart, type Fate, fateOfFiles, fateOfMemory, threatToPeers, whyNeeded } from './losses.ts';
 
 const about = (objects: readonly (Pod | PersistentVolumeClaim)[], text: (names: string) => string): string[] =>
   objects.length === 0 ? [] : [text(listed(namesOf(objects)))];
@@ -62,6 +62,7 @@ function effectOf({ commands, data: declared }: Fix, world: World): DataEffect {
     const why = set && whyNeeded(set, pod.metadata.name ?? '', world);
     return why === undefined ? [] : `${pod.metadata.name} cannot be stopped safely now: ${why}`;
   });
+  const restarting = those(memory, 'kept').filter((pod) => files.get(pod) !== 'lost');
   const unread = world.sees('claims') ? [] : deleted.filter((pod) => claimNames(pod).length > 0);
   const risks = [
     ...about(unnamed.filter(isRetained), (names) => `this deletes pvc ${names}, and only the volume is retained`),
@@ -79,6 +80,7 @@ function effectOf({ commands, data: declared }: Fix, world: World): DataEffect {
       : []),
     ...threats,
     ...needed.slice(0, 1),
+    ...new Set(restarting.flatMap((pod) => effectsOfRestart(pod, world))),
   ];
   if (losses.length + risks.length === 0) return declared;
   const rest = [...(declared.kind === 'risk' ? [declared.what] : []), ...risks];

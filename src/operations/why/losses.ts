@@ -9,8 +9,12 @@ import type { Pod, StatefulSet } from '../base/observed.ts';
 import { listed } from '../base/text.ts';
 import type { World } from '../base/world.ts';
 import { dataLossOf } from '../databases/data-loss.ts';
+import { restartOf } from '../databases/day-two.ts';
 import { partnersOf, roleOf } from '../databases/roles.ts';
+import { driverOf } from '../members/driver.ts';
 import { unsafeToRestart } from '../members/may-stop.ts';
+import { responds } from '../members/verdicts.ts';
+import { profileIn } from './coverage.ts';
 
 /** Wraps a pod's spec in a StatefulSet, because the functions that recognize databases take a StatefulSet. */
 export function asSet(pod: Pod, world: World): StatefulSet {
@@ -52,6 +56,27 @@ export function fateOfMemory(pod: Pod, world: World): Fate {
   if (typeof persistent === 'boolean') return persistent ? 'kept' : 'lost';
   const database = roleOf(asSet(pod, world), world);
   return persistent === null || (database?.storesData && database.storage.oftenEphemeral) ? 'unknown' : 'kept';
+}
+
+/** Whether the pod runs a server that can be asked what a restart would lose or undo. */
+export function hasRestartChecks(pod: Pod, world: World): boolean {
+  const set = setOf(pod, world);
+  const profile = set && profileIn(set, world);
+  if (profile === undefined || !isRunning(pod) || !responds(reportOf(pod, world))) return false;
+  const { settings, nextStart } = restartOf(profile.name);
+  return (settings ?? nextStart) !== undefined && driverOf(profile).runsScripts;
+}
+
+/** What a restart would lose or undo in the server itself, such as MEMORY tables or settings made at run time. */
+export function effectsOfRestart(pod: Pod, world: World): readonly string[] {
+  if (!hasRestartChecks(pod, world)) return [];
+  const { namespace, name } = pod.metadata;
+  const found = world.observed.restartEffects?.[`${namespace}/${name}`];
+  return (
+    found?.map((effect) => world.quoteInline(effect)) ?? [
+      'the effects of a restart on the running server were not checked; "perdure why" checks them',
+    ]
+  );
 }
 
 /** Returns the reason why the database needs this member now, if it does. */

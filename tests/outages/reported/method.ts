@@ -91,6 +91,22 @@ export const METHOD_OUTAGES: Record<string, Outage> = {
       await scene.sh(`${cli('CONFIG SET maxmemory 0')}; ${cli('SETRANGE key 8000000 x')}`);
     },
   },
+  'a MEMORY table that the fix would empty': {
+    says: /^db-0 is not at .* and will not be updated automatically/,
+    shows: /risk:\s+a\s+restart\s+of\s+db-0\s+empties\s+its\s+MEMORY\s+tables:\s+shop\.carts/,
+    isRisk: true,
+    async cause(scene) {
+      await scene.start(MARIADB);
+      const statements = 'CREATE TABLE carts (n int) ENGINE=MEMORY; INSERT INTO carts VALUES (1)';
+      await scene.untilRuns(`mariadb --no-defaults -h db -uapp -p${PASSWORD} shop -e '${statements}'`);
+      const spec = {
+        updateStrategy: { type: 'OnDelete', rollingUpdate: null },
+        template: { metadata: { annotations: { release: '2' } } },
+      };
+      await scene.kube.ok(['patch', 'sts', 'db', '-p', JSON.stringify({ spec })]);
+      await scene.kube.ok(['wait', 'sts/db', '--for=jsonpath={.status.observedGeneration}=2']);
+    },
+  },
   'a server that listens only on loopback': {
     says: /^clients cannot connect to .*Connection refused/,
     cause: (scene) => scene.start({ ...POSTGRESQL, start: POSTGRESQL.start.replace("-h '*'", '') }),

@@ -1,18 +1,14 @@
 // Finds the effects of restarting a member, other than the requested change.
 
-import { readSources } from '../../accounts/sources.ts';
 import { claimNames, isReady, revisionLabel } from '../../base/facts/pod-facts.ts';
 import type { Member } from '../../base/facts/set-facts.ts';
 import type { StatefulSet } from '../../base/observed.ts';
-import { unlessForbidden } from '../../base/reads.ts';
-import { shortened } from '../../base/text.ts';
 import { whyNoRestartFits } from '../../custody/quota.ts';
 import { accepts, flagFor } from '../../custody/risks.ts';
-import { restartOf } from '../../databases/day-two.ts';
 import type { SideEffects } from '../../databases/restart/driver.ts';
 import { responds } from '../../members/verdicts.ts';
 import { sideEffectOf } from '../../policy/data-gates.ts';
-import { byNextStart, byReconnection } from '../../policy/next-start.ts';
+import { byNextStart, byReconnection, bySettings } from '../../policy/next-start.ts';
 import { dataImage, imageOf, type PolicySnapshot, reportOf } from '../../policy/snapshot.ts';
 import { type Run, refuse } from '../change.ts';
 import { whyNotEmpty } from '../set/dropped-files.ts';
@@ -54,27 +50,6 @@ function byState(member: Member, snapshot: PolicySnapshot, intent: Intent): Side
   };
 }
 
-/** The text of a pod template, and of the ConfigMaps and Secrets that it uses, as far as the user may read them. */
-async function declaredBy({ context, options }: Run, set: StatefulSet): Promise<string> {
-  const sources = await readSources(context, options.namespace, [set]).catch(unlessForbidden);
-  const files = [...(sources?.values() ?? [])].flatMap((entries) => Object.values(entries));
-  return [JSON.stringify(set.spec.template.spec).replaceAll('\\n', ' '), ...files].join('\n');
-}
-
-async function bySettings(run: Run, view: View, { name }: Member): Promise<SideEffects> {
-  const check = restartOf(view.snapshot.profile?.name).settings;
-  if (check === undefined) return NONE;
-  return databaseOf(run)
-    .exec(view, name, check.command)
-    .then(
-      (printed) => check.judge(printed, name, () => declaredBy(run, view.snapshot.facts.set)),
-      ({ message }: Error) => ({
-        notes: [],
-        dangers: [`it is not known whether ${name} keeps its settings: ${shortened(message)}`],
-      }),
-    );
-}
-
 /** A workload with neither a profile nor a claim keeps whatever data it has in its emptyDirs, which a restart deletes. */
 async function byFiles(run: Run, { snapshot }: View, { name, pod }: Member): Promise<SideEffects> {
   const { containers, volumes = [] } = pod!.spec;
@@ -112,7 +87,7 @@ async function sideEffectsOf(run: Run, view: View, members: readonly Member[], i
       found.push({ dangers: [], notes: [`${member.name} cannot be asked for its settings while its volume is full`] });
       continue;
     }
-    found.push(await bySettings(run, view, member), await byFiles(run, view, member));
+    found.push(await bySettings(databaseOf(run), run.context, view, member.name), await byFiles(run, view, member));
     found.push(
       await byConfigMaps(run, view, set, member.pod!),
       await byNextStart(databaseOf(run), view, set, member.pod!, endsWithPod),
