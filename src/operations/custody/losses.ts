@@ -1,9 +1,12 @@
 // A recorded loss of data belongs to the volumes on which it was seen. It ends only by recovery or acceptance, and not
 // because the workload was recreated or a DataPolicy was added.
 
+import type { KubeObject } from '../../schema/object.ts';
+import { setNameOf } from '../base/facts/owner.ts';
 import type { KnownData } from '../base/member-facts.ts';
 import { type Reason, reason } from '../base/reason.ts';
 import { appliesTo, type Loss, lossesOn } from '../base/recorded-loss.ts';
+import { lastingUid } from '../base/set-identity.ts';
 import type { Ledger } from './ledger.ts';
 import { flagFor } from './risks.ts';
 
@@ -20,6 +23,14 @@ export const recordsLoss = (history: History = []): boolean => history.some(({ l
 
 /** An accepted loss still counts while followers may have the lost data. */
 const lossesIn = (history: History): History => history.filter(({ lost, survivors }) => lost ?? survivors);
+
+/** Passes each loss to the StatefulSet that now has its member, in case that was deleted and created again. */
+export const carriedOver = (history: History, sets: readonly KubeObject[]): History =>
+  history.map((each) => {
+    const set = sets.find(({ metadata }) => metadata.name === setNameOf(each.member));
+    const setUid = set && (each.lost ?? each.survivors) && lastingUid(set);
+    return setUid ? { ...each, setUid } : each;
+  });
 
 /** The names of a workload's volumes, and of all volumes that have a claim in its namespace. */
 export interface Holdings {

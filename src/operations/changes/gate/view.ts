@@ -5,7 +5,7 @@ import { type DataPolicy, policySpec } from '../../base/data-policy.ts';
 import { revisionLabel } from '../../base/facts/pod-facts.ts';
 import type { Member } from '../../base/facts/set-facts.ts';
 import { unlessForbidden } from '../../base/reads.ts';
-import { merged } from '../../custody/losses.ts';
+import { carriedOver, merged } from '../../custody/losses.ts';
 import { type DatabaseState, withRecovered } from '../../custody/outcome.ts';
 import { accepts } from '../../custody/risks.ts';
 import { memberTransport } from '../../members/index.ts';
@@ -65,7 +65,12 @@ export async function look(run: Run, { member = '', query = true } = {}): Promis
     );
     return null;
   });
-  const { memory, disruption } = journal.state;
+  const declared = (stored ?? { metadata: { namespace, name } }) as DataPolicy;
+  const sets = await reader.sets(declared);
+  if (!sets.some(({ metadata }) => metadata.name === name))
+    throw new OperationError(`namespace ${namespace} has no StatefulSet ${name}`);
+  const { memory: saved, disruption } = journal.state;
+  const memory = saved?.history ? { ...saved, history: carriedOver(saved.history, sets) } : saved;
   // A DataPolicy's history is the newer one, but a policy that was created after a loss has not seen that loss.
   const ofPolicy = stored?.status?.history;
   const lost =
@@ -79,10 +84,7 @@ export async function look(run: Run, { member = '', query = true } = {}): Promis
     ...(ofPolicy && { history: isAccepting ? [] : merged(ofPolicy, lost) }),
     ...(disruption?.action && { action: disruption.action }),
   };
-  const policy = { ...(stored ?? { metadata: { namespace, name } }), status } as DataPolicy;
-  const sets = await reader.sets(policy);
-  if (!sets.some(({ metadata }) => metadata.name === name))
-    throw new OperationError(`namespace ${namespace} has no StatefulSet ${name}`);
+  const policy = { ...declared, status } as DataPolicy;
   const found = await reader.at(withLogin(policy, login), sets, name);
   const data = query ? await databaseOf(run).query(found) : null;
   const target = await reader.withClaimsOf(
