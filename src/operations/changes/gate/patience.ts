@@ -7,7 +7,7 @@ import { look, type View } from './view.ts';
 
 const RETRIES = 4;
 /** By default, a Redis master waits 5 s before it even starts a full sync. */
-const RESYNC_RETRIES = 30;
+const RESYNC_MS = 30_000;
 const RETRY_MS = 1000;
 
 const isHealthy = ({ snapshot }: View): boolean =>
@@ -27,9 +27,12 @@ const mayBeResyncing = ({ snapshot: { data } }: View): boolean =>
  * under load often lag for a moment, and that must not make a day-two change fail.
  */
 export async function rereadIfUnhealthy(run: Run, first: View): Promise<View> {
-  let view = first;
-  for (let retries = 0, limit = RETRIES; retries < limit && !isHealthy(view); retries++) {
-    if (mayBeResyncing(view)) limit = RESYNC_RETRIES;
+  const { clock } = run.context;
+  const began = clock.monotonic();
+  let [view, end] = [first, began];
+  // The longer wait is bounded by time, because one reading of a lagging replica can take ten seconds.
+  for (let retries = 0; (retries < RETRIES || clock.monotonic() < end) && !isHealthy(view); retries++) {
+    if (mayBeResyncing(view)) end = began + RESYNC_MS;
     await pause(run.context, RETRY_MS);
     view = await look(run);
   }
