@@ -6,6 +6,7 @@ import { canRun } from '../rig/backups/site.ts';
 import { imagesFile, startCluster } from '../rig/cluster.ts';
 import { readManifests } from '../rig/database.ts';
 import { backUp, psqlIn, restore } from '../rig/databases/commands.ts';
+import { QUOTA } from '../rig/harsh.ts';
 import { install } from '../rig/install.ts';
 import { root } from '../rig/paths.ts';
 import { until } from '../rig/waiting.ts';
@@ -53,6 +54,8 @@ it.skipIf(!canRun || ![PATRONI, PROGRAMS].every(existsSync))(
     const { safetyCopy } = await restore(kube, path, '--in-place', '--no-verify');
     await perdure.command(['fault', 'heal', '--all']);
 
+    // A restore of volumes runs one mover for each member at once.
+    await kube.ok(['patch', 'quota', QUOTA, '-p', '{"spec":{"hard":{"pods":"6"}}}']);
     const restoring = restore(kube, safetyCopy, '--in-place', '--no-safety-copy', '--pending-timeout', '5m');
     await kube.ok(['wait', 'sts/pg', '--for=jsonpath={.spec.replicas}=0', '--timeout=200s']);
     await kube.ok(['create', 'quota', 'one', '--hard=pods=1']);

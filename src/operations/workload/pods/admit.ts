@@ -96,6 +96,8 @@ export const admitted = (
   firstAdmitted(context, workload.metadata.namespace ?? '', candidates(context, workload, variants));
 
 const QUOTA_POLL_MS = 2000;
+/** A shorter wait is routine, and is not reported. */
+const QUOTA_SETTLES_MS = 10_000;
 const SCHEDULED_JOB_MS = 10 * 60_000;
 
 /** The pods of schedules' Jobs that take up quota. They give it back by themselves. */
@@ -141,6 +143,13 @@ export async function onceQuotaAllows<T>(
         awaited = name;
         end = clock.monotonic() + patienceMs;
       } else if (clock.monotonic() >= end) throw error;
+      else if (awaited === undefined && clock.monotonic() >= began + QUOTA_SETTLES_MS) {
+        context.report({
+          kind: 'waiting',
+          reason: `a quota has no room for a helper pod: ${(error as Error).message}`,
+        });
+        awaited = '';
+      }
       await pause(context, QUOTA_POLL_MS);
     }
 }
