@@ -56,7 +56,8 @@ export async function explain(options: ExplainOptions, given: OperationContext):
     () => explainWithChecks(subject, observed, clock.now()),
     () => hint(subject, observed),
   );
-  const restartEffects = await readRestartEffects(chain, new World(observed, clock.now()), context);
+  const shown = [...chain.findings, ...(chain.production?.worst ?? [])];
+  const restartEffects = await readRestartEffects(shown, new World(observed, clock.now()), context);
   return restartEffects ? explainWithChecks(subject, { ...observed, restartEffects }, clock.now()) : chain;
 }
 

@@ -162,7 +162,7 @@ export interface Observed extends Objects {
   readonly reports?: readonly SetDataFacts[];
   /** What `why` has probed and read at first hand, for each StatefulSet with a profile. */
   readonly triage?: readonly Triage[];
-  /** What a restart would lose or undo, by `NAMESPACE/POD`. `why` asks only the members that one of its fixes stops. */
+  /** What a restart would lose or undo, by `NAMESPACE/POD`. Only the members that a fix would stop are asked. */
   readonly restartEffects?: Readonly<Record<string, readonly string[]>>;
   /** What runs in the StatefulSets that have no profile, by `NAMESPACE/NAME`. */
   readonly recognized?: Readonly<Record<string, Recognition>>;

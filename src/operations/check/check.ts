@@ -18,6 +18,7 @@ import { readVolumeUsage } from '../why/inspect.ts';
 import { extended } from '../why/observe.ts';
 import { withReports } from '../why/query-sets.ts';
 import { readReferences } from '../why/read-references.ts';
+import { readRestartEffects } from '../why/restart-effects.ts';
 import { decodeManifests, observedInManifests } from './manifests.ts';
 import { invalidFields, misspelling } from './refusals.ts';
 import type { Report } from './report.ts';
@@ -108,8 +109,10 @@ export async function check(
   const sets = names.length === 0 ? observed.statefulSets : subjects.flatMap((subject) => setsAbout(subject, listed));
   const all = options.askMembers ? await withLiveFacts(sets, listed, context) : withoutLiveFacts(sets, listed);
   const world = new World(all, context.clock.now());
+  const found = survey(all, world.now, subjects);
+  const restartEffects = await readRestartEffects(found.findings, world, context);
   return {
-    ...survey(all, world.now, subjects),
+    ...(restartEffects ? survey({ ...all, restartEffects }, world.now, subjects) : found),
     unseen: [...Object.entries(all.unseen).map(([list, why]) => `${list}: ${why}`), ...unknownFacts(sets, world)],
   };
 }

@@ -146,7 +146,8 @@ describe('check', () => {
 
   it('reports nothing for healthy members, or for a weekly backup that is three days old', () => {
     const { world, reports } = reporting(true, { role: 'leader', voters: 3 }, {}, {});
-    expect(survey(world, NOW, [], reports)).toEqual(survey(world, NOW));
+    const restartEffects = { 'shop/web-0': [], 'shop/web-1': [], 'shop/web-2': [] };
+    expect(survey({ ...world, restartEffects }, NOW, [], reports)).toEqual(survey(world, NOW));
     const beside = backupJob({ status: { lastSuccessfulTime: ago(72 * 3600) } }).map((job) =>
       over<KubeObject>(job, { spec: { schedule: '0 3 * * 0' } }),
     );

@@ -13,12 +13,13 @@ import { DatabaseClient } from '../policy/database-client.ts';
 import { byNextStart, bySettings } from '../policy/next-start.ts';
 import { PolicyReader } from '../policy/reader.ts';
 import { targetsOf } from './command-targets.ts';
-import type { Chain } from './index.ts';
 import { hasRestartChecks } from './losses.ts';
 
 const AT_ONCE = 4;
 
-const commandsIn = ({ ways, because }: Finding): readonly string[] => [
+type Fixable = Pick<Finding, 'ways'> & Partial<Pick<Finding, 'because'>>;
+
+const commandsIn = ({ ways, because = [] }: Fixable): readonly string[] => [
   ...ways.flatMap(({ commands }) => commands),
   ...because.flatMap(commandsIn),
 ];
@@ -41,7 +42,7 @@ async function effectsOn(pod: Pod, world: World, context: Context): Promise<read
 
 /** Resolves with undefined if no fix stops a member that can be asked. */
 export async function readRestartEffects(
-  { findings }: Chain,
+  findings: readonly Fixable[],
   world: World,
   context: Context,
 ): Promise<Observed['restartEffects']> {
