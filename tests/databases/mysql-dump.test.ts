@@ -66,6 +66,17 @@ describe.skipIf(subject.programs().includes(null))(`a dump of ${flavor}`, () => 
     expect(unread()).toMatchObject([{ name: 's.plain', atLeast: 3 }]);
   });
 
+  it('does not call a MyISAM table corrupt while rows are appended to it', () => {
+    source.ask(`USE s; DROP TABLE a; SET GLOBAL event_scheduler = ON;
+      DELIMITER //
+      CREATE EVENT append ON SCHEDULE AT NOW() DO
+        WHILE @@event_scheduler = 'ON' DO INSERT INTO plain VALUES (1); END WHILE//`);
+    onTestFinished(() => void source.ask('SET GLOBAL event_scheduler = OFF'));
+    const counts = Array.from({ length: 10 }, () => source.count().find(({ name }) => name === 's.plain'));
+    expect(counts.filter((each) => each.unread)).toEqual([]);
+    expect(counts[0]).not.toEqual(counts[9]);
+  });
+
   it('has the checksums of its own snapshot, whatever is written meanwhile', async () => {
     const saved = await source.saveAround(
       'USE s; UPDATE y SET n = n + 5; INSERT INTO z VALUES (); INSERT INTO plain VALUES (1)',

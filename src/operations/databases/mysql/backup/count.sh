@@ -11,9 +11,11 @@ if [ -n "$1" ]; then
   [ "$rows $updates $renames" = "$1" ] || values=0
 elif [ -z "$2" ]; then values=0; fi
 # The checksum is a sum over the rows, so their order does not matter. Adding 0e0 makes a FLOAT print all its digits.
+# MySQL reads a count from the table's header only if the query needs no scan, so that count is a subquery.
+claimed="CONCAT('(SELECT COUNT(*) FROM ', CONVERT(UNHEX(id) USING utf8mb4), ')')"
 queries=$(sql --raw -e "$session
-  SELECT CONCAT('SELECT CONVERT(0x', MIN(HEX($table)), ' USING utf8mb4), COUNT(*), ',
-    IF(MIN(engine IN ('MyISAM', 'Aria')), '-(COUNT(*) <> IFNULL(SUM(1), 0))', MIN(engine <=> 'InnoDB')), ', IFNULL(SUM(CRC32(CONCAT_WS(0x2c, ',
+  SELECT CONCAT('SELECT CONVERT(0x', MIN(HEX($table)), ' USING utf8mb4), ',
+    IF(MIN(engine IN ('MyISAM', 'Aria')), CONCAT($claimed, ', -(', $claimed, ' <> IFNULL(SUM(1), 0))'), CONCAT('COUNT(*), ', MIN(engine <=> 'InnoDB'))), ', IFNULL(SUM(CRC32(CONCAT_WS(0x2c, ',
     GROUP_CONCAT(IF($values AND $dumped, CONCAT('IFNULL(CRC32(', CONVERT($column USING utf8mb4), IF(data_type IN ('float', 'double'), ' + 0e0', ''), '), -1)'), '0')
       ORDER BY ordinal_position), '))), 0) FROM ', CONVERT(UNHEX(id) USING utf8mb4), ';') $columns GROUP BY id")
 counts=$(printf '%s\n' "$session $queries" | sql)
