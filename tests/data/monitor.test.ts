@@ -78,7 +78,7 @@ const queries = (): number => requests.filter((request) => request.includes('pod
 const gates = async () =>
   Object.fromEntries((await watch({ view: 'rollout', ...DB })).gates.map((gate) => [gate.kind, gate]));
 
-it('names an unfinished operation, with its command', async () => {
+it('wording: names an unfinished operation, with its command', async () => {
   await start();
   const command = 'perdure move sts/db --zone b -n default';
   const key = { operation: 'change', namespace: 'default', workload: 'db' };
@@ -88,7 +88,7 @@ it('names an unfinished operation, with its command', async () => {
   expect(row().cause).toMatchObject({ reason: 'OperationUnfinished', message: expect.stringContaining(command) });
 });
 
-it('names an unfinished operation whose StatefulSet is gone, as check does', async () => {
+it('wording: names an unfinished operation whose StatefulSet is gone, as check does', async () => {
   await start();
   const command = 'perdure restore /backups/gone --in-place --overwrite -n default';
   const key = { operation: 'restore', namespace: 'default', workload: 'gone' };
