@@ -8,12 +8,22 @@ import { SIDECAR } from '../databases/vocabulary.ts';
 const mountsClaim = ({ volumeMounts = [] }: Container, { spec }: StatefulSet): boolean =>
   volumeMounts.some(({ name }) => spec.volumeClaimTemplates?.some(({ metadata }) => metadata.name === name));
 
+const serves = ({ ports = [], readinessProbe }: Container): boolean => ports.length > 0 || readinessProbe !== undefined;
+
+/** Whether another container of the same image is evidently the server. A helper may have claims that the server lacks. */
+const isHelper = (container: Container, containers: readonly Container[]): boolean =>
+  !serves(container) &&
+  containers.some(
+    (other) => other.image === container.image && serves(other) && !SIDECAR.test(`${other.name} ${commandLine(other)}`),
+  );
+
 /**
  * Sorts containers so that the one most likely to run the database comes first. The image alone does not tell, because
  * a sidecar often uses the database's image for its client tools.
  */
 function ranked(containers: readonly Container[], set: StatefulSet): readonly Container[] {
   const rank = (container: Container): number =>
+    (isHelper(container, containers) ? 8 : 0) +
     (mountsClaim(container, set) ? 0 : 4) +
     (SIDECAR.test(container.name) ? 2 : 0) +
     (SIDECAR.test(commandLine(container)) ? 1 : 0);
