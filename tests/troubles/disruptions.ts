@@ -82,6 +82,10 @@ export const stop = (attempt: Attempt, verb: 'evict' | 'delete', member: string)
     }
   });
 
+/** A policy stays Held until a recorded loss is accepted, even if no change is due. */
+const LOSSES = ['LeaderIdentityChanged', 'LeaderRewound', 'LeaderLostData'];
+const holdsChange = ({ phase, reason }) => phase === 'Held' && !LOSSES.includes(reason);
+
 /** Follows the policy until the change is complete or held. */
 async function follow(attempt: Attempt, attend: () => Promise<number>, members: number): Promise<string | undefined> {
   let [progress, since] = ['', 0];
@@ -94,7 +98,7 @@ async function follow(attempt: Attempt, attend: () => Promise<number>, members: 
     if (now !== progress) [progress, since] = [now, performance.now()];
     const isStuck = performance.now() - since > (isDue ? DEADLINE_MS : patienceOf(attempt));
     if (isStuck && isDue) throw new Error(`the policy stays at ${reason}, and no member stops`);
-    if (isStuck || (phase === 'Held' && !attempt.insists))
+    if (isStuck || (holdsChange({ phase, reason }) && !attempt.insists))
       return [reason, params?.cause?.reason ?? []].flat().join('/');
     await pause(700);
   }
@@ -102,7 +106,7 @@ async function follow(attempt: Attempt, attend: () => Promise<number>, members: 
 
 /** The next action must not be taken for held because of this one's status. */
 const holdEnds = (stage: Stage) =>
-  until('the hold ends with the change undone', async () => (await stage.status()).phase !== 'Held');
+  until('the hold ends with the change undone', async () => !holdsChange(await stage.status()));
 
 /** Changes the pod template. A rollout that is held before its first member is undone; any other continues after the repair. */
 export const rollOut = (attempt: Attempt) =>
