@@ -111,7 +111,9 @@ describe.skipIf(!hasChromium)('perdure ui, for a user with the view role in one 
       .getByText(/cannot pull image/)
       .waitFor({ timeout: 300_000 });
     await page.getByRole('link', { name: `${NAMESPACE}/cache` }).click();
-    const undo = await page.locator('.fix', { hasText: 'rollout undo' }).first().locator('code').allInnerTexts();
+    const fix = page.locator('.fix', { hasText: 'rollout undo' }).first();
+    await fix.waitFor();
+    const undo = await fix.locator('code').allInnerTexts();
     await page.locator('[data-lane="cache-1"]').getByTitle('cache-1: rev 2').first().waitFor();
     // The viewer may not run the commands, so an administrator does.
     await run('sh', '-ec', undo.join('\n').replaceAll(join(directory, 'kubeconfig'), kubeconfig));
