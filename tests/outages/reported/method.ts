@@ -92,8 +92,8 @@ export const METHOD_OUTAGES: Record<string, Outage> = {
     },
   },
   'a MEMORY table that the fix would empty': {
-    says: /^db-0 is not at .* and will not be updated automatically/,
-    shows: /risk:\s+a\s+restart\s+of\s+db-0\s+empties\s+its\s+MEMORY\s+tables:\s+shop\.carts/,
+    says: /^mariadb is a floating tag/,
+    shows: /delete the pods[^[]*\[risk:\s+a\s+restart\s+of\s+db-0\s+empties\s+its\s+MEMORY\s+tables:\s+shop\.carts/,
     isRisk: true,
     async cause(scene) {
       await scene.start(MARIADB);
