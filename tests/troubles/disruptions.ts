@@ -82,7 +82,7 @@ export const stop = (attempt: Attempt, verb: 'evict' | 'delete', member: string)
     }
   });
 
-/** A policy stays Held until a recorded loss is accepted, even if no change is due. */
+/** While a loss is recorded, a rollout that has started stays Held, even if it is undone. */
 const LOSSES = ['LeaderIdentityChanged', 'LeaderRewound', 'LeaderLostData'];
 const holdsChange = ({ phase, reason }) => phase === 'Held' && !LOSSES.includes(reason);
 
