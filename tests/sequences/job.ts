@@ -44,9 +44,13 @@ export async function runAsJob(sequence, step) {
   const job = () => named(scene, 'batch/jobs', 'perdure-')[0]?.metadata;
   // Every terminal is lost once it has created its Job, if not before.
   const terminal = (lostAt) =>
-    new Process(scene, step, (count, process, write) => {
-      if (count === lostAt || write.startsWith('create jobs')) process.kill();
-    }).run((context) => inCluster(request, TERMINAL, context, work));
+    sequence.watched(
+      new Process(scene, step, (count, process, write) => {
+        if (count === lostAt || write.startsWith('create jobs')) process.kill();
+      }),
+      (context) => inCluster(request, TERMINAL, context, work),
+      false,
+    );
 
   if (step.fault?.kind === 'lose-terminal') await terminal(step.fault.at);
   if (!job()) await terminal();

@@ -185,6 +185,8 @@ export class Oracle {
     if (isRestore && terminal === 'completed') this.fail('false-success', 'a restore succeeded, and loaded nothing');
     if (isJobLeft || (terminal === 'completed' ? job !== terminal : mustComplete && job === 'completed'))
       this.fail('false-success', `the Job of ${command} was ${job}, but its next terminal ${terminal}`);
+    if (terminal === 'killed')
+      this.fail('left-behind', `the Job of ${command} has ended, and its terminal still waits`);
     if (hasPermissions) this.fail('left-behind', `the Job of ${command} still has its permissions`);
   }
 

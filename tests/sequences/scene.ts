@@ -13,7 +13,7 @@ import { MemoryBackupStore } from '../../src/simulator/backup/memory-store.ts';
 import { World } from '../../src/simulator/world/world.ts';
 import { claimOf, firstValues, namedClaim, service, statefulSet, storageClass } from './chart.ts';
 import { Containers, useModelProfile } from './containers.ts';
-import { Database, NAMESPACE } from './database.ts';
+import { Database, isMember, NAMESPACE } from './database.ts';
 import { logged } from './history/model.ts';
 import { Oracle } from './oracle.ts';
 import { Surroundings, TROUBLES } from './surroundings.ts';
@@ -153,7 +153,7 @@ export class Scene {
     const { database, setup } = this;
     const isScaledDown = (name) => !database.object('apps/statefulsets', name)?.spec.replicas;
     const isHeld = ({ metadata }) => metadata.deletionGracePeriodSeconds === 0 && metadata.finalizers?.length > 0;
-    const pods = [...this.world.history.all('core/pods').values()];
+    const pods = [...this.world.history.all('core/pods').values()].filter(({ metadata }) => isMember(metadata.name));
     return isScaledDown('db') || Boolean(setup.hasReaders && isScaledDown('db-read')) || pods.some(isHeld);
   }
 

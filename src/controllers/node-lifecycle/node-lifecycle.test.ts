@@ -85,6 +85,19 @@ describe('a node that falls silent', () => {
     expect((await pod('web-0')).metadata.deletionTimestamp).toBeDefined();
   });
 
+  it('has its terminating pods marked as evicted too, whatever disrupted them first', async () => {
+    const { client, pass, run, pod } = await world(['a', 'b']);
+    await run('web-0', 'a', 30);
+    const evicted = { type: 'DisruptionTarget', status: 'True', reason: 'EvictionByEvictionAPI' };
+    await client.update(pods, { ...(await pod('web-0')), status: { conditions: [evicted] } }, 'status');
+    await client.delete(pods, 'web-0');
+    const disruption = async () => (await pod('web-0')).status?.conditions?.find(({ type }) => type === evicted.type);
+    await pass(70_000, ['b']);
+    expect(await disruption()).toEqual(evicted);
+    await pass(40_000, ['b']);
+    expect(await disruption()).toMatchObject({ status: 'True', reason: 'DeletionByTaintManager' });
+  });
+
   it('has a pod that its agent calls ready again marked once a look, however many passes there are', async () => {
     const { clock, client, pass, run, pod } = await world(['a', 'b']);
     await run('web-0', 'a', 300);

@@ -24,6 +24,16 @@ const PAUSE_MS = 250;
 const noExecute = (node: Node | undefined): readonly Taint[] =>
   (node?.spec.taints ?? []).filter(({ effect }) => effect === 'NoExecute');
 
+const REASON = 'DeletionByTaintManager';
+
+function isMarked(pod: Pod): boolean {
+  const { status, reason } = conditionOf(pod, 'DisruptionTarget') ?? {};
+  return status === 'True' && reason === REASON;
+}
+
+/** A pod that was already terminating still gets the condition, which tells clients that its node is lost. */
+const isEvicted = (pod: Pod): boolean => isTerminating(pod) && isMarked(pod);
+
 /** Deletes pods that do not tolerate a NoExecute taint on their node, or whose toleration has expired (pkg/controller/nodelifecycle). */
 export function createTaintEvictionController({
   client,
@@ -57,7 +67,7 @@ export function createTaintEvictionController({
 
   async function evict(key: string): Promise<ReconcileResult | undefined> {
     const pod = pods.byKey(key);
-    if (pod === undefined || isTerminating(pod)) return undefined;
+    if (pod === undefined || isEvicted(pod)) return undefined;
     if (remainingMs(pod) !== 0) {
       // The pod is no longer due for eviction: the node may have recovered, or its taints may have changed.
       consider(pod);
@@ -68,11 +78,11 @@ export function createTaintEvictionController({
     const target = { ...PODS, namespace: pod.metadata.namespace! };
     recorder.event(pod, 'Normal', 'TaintManagerEviction', `Marking for deletion Pod ${key}`);
     try {
-      if (conditionOf(pod, 'DisruptionTarget')?.status !== 'True') {
+      if (!isMarked(pod)) {
         const condition = {
           type: 'DisruptionTarget',
           status: 'True',
-          reason: 'DeletionByTaintManager',
+          reason: REASON,
           message: 'Taint manager: deleting due to NoExecute taint',
           lastTransitionTime: rfc3339(clock.now()),
         };
@@ -84,6 +94,7 @@ export function createTaintEvictionController({
           'status',
         );
       }
+      if (isTerminating(pod)) return undefined;
       await deleteObserved(client, target, pod);
       justEvicted.add(key);
       clock.setTimer(PAUSE_MS, () => justEvicted.delete(key));
@@ -115,7 +126,7 @@ export function createTaintEvictionController({
 
   function consider(pod: Pod): void {
     const key = keyOf(pod);
-    if (isTerminating(pod)) return;
+    if (isEvicted(pod)) return;
     if (taintsOf(pod).length === 0) {
       cancel(key, pod);
       return;
