@@ -30,6 +30,16 @@ describeScaling({
       await t.settled();
       expect(await entries(t)).toHaveLength(5);
     },
+    async 'is degraded by a voter that a scale-up from 0 has left out'(t) {
+      const health = async () => (await t.kube.json(['get', 'datapolicy', 'etcd'])).status.health;
+      await t.scale(0);
+      await soon(async () => (await t.pods()).length).toBe(0);
+      await t.scale(4);
+      await soon(health).toMatchObject({ state: 'degraded', problems: [{ reason: 'EtcdVoterWithoutPod' }] });
+      await t.scale(5);
+      await t.settled();
+      await soon(health).toMatchObject({ state: 'healthy' });
+    },
     async 'replaces a claim that was left before the policy opted in'(t) {
       await t.configure({ scaleUp: null });
       await t.scale(4);

@@ -106,9 +106,10 @@ export interface DataProfile {
   readonly driver?: Driver;
   /**
    * Built-in profiles only: computes the facts about a member that `observe` cannot extract. `own` has that member's
-   * responses. `all` has the responses of every member that answered the first query in `observe`.
+   * responses. `all` has the responses of every member that answered the first query in `observe`. `pods` has the
+   * names of all members, including those that did not answer or do not run.
    */
-  readonly derive?: (own: Responses, all: readonly Responses[]) => Report;
+  readonly derive?: (own: Responses, all: readonly Responses[], pods: readonly string[]) => Report;
   /**
    * Built-in profiles only: the safety facts that `driver` or `derive` reports. A listed fact that is missing from a
    * report counts as unknown.

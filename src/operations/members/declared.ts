@@ -140,14 +140,14 @@ async function observeMember(
   return { peer, answers, found: mayObject ? { ...objections, ...found } : found, silent };
 }
 
-function reportFrom(own: Observed, all: readonly Observed[], profile: DataProfile): Report {
+function reportFrom(own: Observed, all: readonly Observed[], profile: DataProfile, { absent }: Session): Report {
   const { found, silent } = own;
   const answered = all.filter(({ answers: [first] }) => first != null && !(first instanceof Error));
   return {
     ...reportOf(found),
     ...safetyOf(own, all, profile),
     ...(silent !== undefined && { silent }),
-    ...(answered.includes(own) && profile.derive?.(own, answered)),
+    ...(answered.includes(own) && profile.derive?.(own, answered, [...all.map(({ peer }) => peer.name), ...absent])),
   };
 }
 
@@ -193,7 +193,7 @@ export function declaredDriver(profile: DataProfile): Driver {
       );
       for (const each of observed) latest.set(each.peer.name, each);
       const all = [...latest.values()];
-      return Object.fromEntries(observed.map((each) => [each.peer.name, reportFrom(each, all, profile)]));
+      return Object.fromEntries(observed.map((each) => [each.peer.name, reportFrom(each, all, profile, session)]));
     },
     actions: Object.fromEntries(Object.entries(profile.actions ?? {}).map(([name, each]) => [name, actionOf(each)])),
   };

@@ -1,6 +1,6 @@
 // What the `errors` of a member's status mean. https://etcd.io/docs/v3.5/op-guide/data_corruption/
 import { unless, type Writes } from '../../base/member-facts.ts';
-import type { Report, Responses } from '../driver.ts';
+import type { Report } from '../driver.ts';
 import { ETCD_REASONS as WHY } from './reasons.ts';
 
 /**
@@ -16,15 +16,15 @@ export function writesOf(errors: readonly string[]): Writes {
   return { refusal: alarm === undefined ? null : WHY.EtcdAlarm({ alarm }) };
 }
 
-interface GatewayStatus {
+export interface GatewayStatus {
   readonly header?: { readonly member_id?: string };
   readonly leader?: string;
   readonly errors?: readonly string[];
 }
 
-/** Derives facts from the responses of etcd's JSON gateway, which omits empty fields. */
-export function derive({ peer: { name: member }, answers }: Responses): Report {
-  const { header: { member_id: id } = {}, leader, errors = [] } = answers[0] as GatewayStatus;
+/** Derives facts from the status that etcd's JSON gateway returns, which omits empty fields. */
+export function alarmsOf(member: string, status: GatewayStatus): Report {
+  const { header: { member_id: id } = {}, leader, errors = [] } = status;
   if (id === undefined) return {};
   const why = isCorrupt(id, errors)
     ? WHY.EtcdCorrupt({ member })

@@ -110,6 +110,38 @@ describe("etcd's verdicts", () => {
   });
 });
 
+describe('a voter without a pod', () => {
+  const entry = (n: number, host: string, more = {}) => ({
+    ID: `${n + 250}`,
+    name: `db-${n}`,
+    peerURLs: [`http://${host}:2380`],
+    ...more,
+  });
+  const byName = (n: number, more = {}) => entry(n, `db-${n}.db.shop.svc`, more);
+  const byAddress = (n: number) => entry(n, `10.0.0.${n}`);
+  const noticed = (list: object, leader = '250') => {
+    const own = { peer: peer({}), answers: [{ header: { member_id: '250' }, leader }, list] };
+    return etcd.derive(own, [own], ['db-0', 'db-1']).notices?.map(({ why }) => why.message);
+  };
+  const STRAY = [expect.stringMatching(/^db-10 .* remove 104$/)];
+
+  it.each([
+    ['is reported', [byName(0), byName(1), byName(10)], STRAY],
+    ['is reported if it never started', [byName(0), byName(10, { name: undefined })], STRAY],
+    ['is found by its name if peer URLs have pod IPs', [byAddress(0), byAddress(1), byAddress(10)], STRAY],
+    ['is not a learner', [byName(0), byName(10, { isLearner: true })], undefined],
+    ['is not a member in another namespace', [byName(0), entry(10, 'db-10.db.other.svc')], undefined],
+    ['is not a member that runs elsewhere', [byAddress(0), entry(10, '10.1.0.1', { name: 'vm-10' })], undefined],
+  ])('%s', (_, members, expected) => {
+    expect(noticed({ members })).toEqual(expected);
+  });
+
+  it('is reported by the leader alone, and only from a list that was read', () => {
+    expect(noticed({ members: [byName(0), byName(10)] }, '251')).toBeUndefined();
+    expect(noticed(new Error('timed out'))).toBeUndefined();
+  });
+});
+
 describe('removing an etcd member', () => {
   const session = (remove: () => Promise<string>) => {
     const exec = async ({ name }, command: string[]) => {

@@ -1,12 +1,13 @@
-import type { Session } from '../driver.ts';
+import type { Report, Responses, Session } from '../driver.ts';
 import type { DataProfile } from '../profile.ts';
-import { derive } from './alarms.ts';
+import { alarmsOf, type GatewayStatus } from './alarms.ts';
 import { discover, etcdBackup } from './backup.ts';
-import { NEEDS_LOGIN } from './client.ts';
+import { entriesIn, NEEDS_LOGIN } from './client.ts';
 import { hasRootPassword, needsTls } from './connection.ts';
 import { scaleUpBy } from './join.ts';
 import { BY_ETCDCTL, OVER_HTTP } from './membership.ts';
 import { secureDriver } from './secure.ts';
+import { strayVoters } from './stray-voters.ts';
 
 export const etcdSecure: DataProfile = {
   name: 'etcd-secure',
@@ -44,6 +45,14 @@ async function detect({ members, connection, http }: Session): Promise<string | 
     ),
   );
   return Promise.any(answers).catch(() => undefined);
+}
+
+function derive({ peer: { name }, answers: [first, list] }: Responses, _: unknown, pods: readonly string[]): Report {
+  const status = first as GatewayStatus;
+  const id = status.header?.member_id;
+  const leads = id !== undefined && status.leader === id;
+  const hasList = list != null && Object.hasOwn(list, 'members');
+  return { ...alarmsOf(name, status), ...(leads && hasList && strayVoters(name, id, entriesIn(list), pods)) };
 }
 
 export const etcd: DataProfile = {

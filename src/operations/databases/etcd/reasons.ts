@@ -19,6 +19,8 @@ export const ETCD_REASONS = reasons({
     `it has not joined by itself, and would not get its member list from the policy. Scale back, make the optional ConfigMap ${p.configMap} the last envFrom, and move ETCD_INITIAL_CLUSTER and ETCD_INITIAL_CLUSTER_STATE to an earlier one`,
   EtcdPeerUrlUnknown: (p: { member: string }) =>
     `the flags and variables of ${p.member} do not give its name and initial-advertise-peer-urls`,
+  EtcdVoterWithoutPod: (p: { member: string; id: string }) =>
+    `${p.member} has no pod, but still counts towards the quorum. Scale up to include it, or run etcdctl member remove ${p.id}`,
   EtcdMovingLeader: (p: { to: string }) => `moving the leadership to ${p.to}`,
   EtcdAlreadyRemoved: (p: { member: string }) =>
     `${p.member} has already been removed from the member list; add it with etcdctl member add, and start it on an empty volume, or set scaleUp.join`,

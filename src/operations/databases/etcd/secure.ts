@@ -4,6 +4,7 @@ import { unless } from '../../base/member-facts.ts';
 import { type Action, askAny, type Driver, type Peer, type Report, type Session, type Step } from '../driver.ts';
 import { etcdctl, hex, membersAt, type Status, statusOf } from './client.ts';
 import { ETCD_REASONS as WHY } from './reasons.ts';
+import { strayVoters } from './stray-voters.ts';
 import {
   type Cluster,
   entryOf,
@@ -62,7 +63,12 @@ const observe: Driver['observe'] = async (session) => {
     return reports;
   }
   const cluster = { statuses, entries, maxLag };
-  for (const [name, status] of statuses) reports[name] = reportOf(name, status, cluster);
+  const pods = [...session.members.map(({ name }) => name), ...session.absent];
+  for (const [name, status] of statuses)
+    reports[name] = {
+      ...reportOf(name, status, cluster),
+      ...(status === leaderIn(statuses) && strayVoters(name, status.id, entries, pods)),
+    };
   for (const name of silent.keys()) reports[name] = { ...reports[name], mayLeave: mayLeave(name, cluster) };
   return reports;
 };
