@@ -37,3 +37,27 @@ it('does not compare a slow answer with a history that was stored after it', asy
     status: { details: { causes: [{ reason: 'DataPolicy' }, { reason: 'LeaderRewound' }] } },
   });
 });
+
+it('asks an eviction to be retried if the policy changes during each of its queries', async () => {
+  const db = await DataWorld.start();
+  onTestFinished(() => db.stop());
+  db.stopController();
+  const { client, clock } = db.world;
+  const { query } = DatabaseClient.prototype;
+  const racing = vi.spyOn(DatabaseClient.prototype, 'query').mockImplementation(async function (target) {
+    const labels = { turn: `${racing.mock.calls.length}` };
+    await client.patch({ ...DATA_POLICIES, namespace: 'default' }, 'db', 'merge', { metadata: { labels } });
+    return query.call(this, target);
+  });
+  onTestFinished(() => racing.mockRestore());
+  const guard = new Guard({ client, clock, transport: db.transport });
+  const object = await db.pod('db-2');
+  const evict = () => db.settle(guard.judge({ kind: 'evict', object, user: 'drain', dryRun: false, force: false }));
+
+  await expect(evict()).rejects.toMatchObject({
+    status: { code: 429, details: { causes: [{ reason: 'DataPolicy' }, { reason: 'ChangingTooFast' }] } },
+  });
+  racing.mockRestore();
+  await evict();
+  expect((await db.status()).permit.member).toBe('db-2');
+});

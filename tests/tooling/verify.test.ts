@@ -7,6 +7,7 @@ import { databasesPage } from '../../tools/docs/databases.ts';
 import { environmentOf, firstSeedOf } from '../../tools/verify/decide.mjs';
 import { SUITES } from '../../tools/verify/suites.mjs';
 import { root } from '../rig/paths.ts';
+import { TROUBLES } from '../troubles/troubles.ts';
 
 /** A checkout with our tools, one line of source, and suites that only note that they ran. */
 function checkout(suites) {
@@ -89,7 +90,7 @@ it('lets no variable narrow a suite', () => {
   expect(environmentOf({ needs: ['PERDURE_CHARTS'] }, given)).toEqual({ PATH: '/bin', PERDURE_CHARTS: '/charts' });
 });
 
-it('knows every project of real programs, and every database of the trouble matrix', () => {
+it('knows every project of real programs, and every row of the trouble matrix', () => {
   const [, real] = /const REAL = \{(.*?)\n\}/s.exec(readFileSync(join(root, 'vitest.config.ts'), 'utf8'));
   const groups = SUITES.map(({ name }) => name.split('/')[0]);
   expect(groups).toEqual(expect.arrayContaining(real.match(/(?<=^ {2})\w+(?=:)/gm)));
@@ -98,7 +99,12 @@ it('knows every project of real programs, and every database of the trouble matr
     (file) => readFileSync(join(folder, file), 'utf8').match(/(?<=^ {2}name: ')[\w-]+/gm) ?? [],
   );
   expect(subjects).toContain('patroni');
-  expect(SUITES.map(({ name }) => name)).toEqual(expect.arrayContaining(subjects.map((each) => `troubles/${each}`)));
+  const all = [...Object.keys(TROUBLES), 'healthy'];
+  const rowsOf = (subject: string) =>
+    SUITES.filter(({ name, env }) => name.startsWith('troubles/') && env.PERDURE_DATABASES === subject).flatMap(
+      ({ env }) => env.PERDURE_TROUBLES?.split(',') ?? all,
+    );
+  for (const subject of subjects) expect(rowsOf(subject).sort(), subject).toEqual(all.toSorted());
 });
 
 it.each([

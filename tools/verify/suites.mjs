@@ -51,8 +51,18 @@ const eachFile = (directory, settings, commandOf = (path) => vitest(directory, p
     return { name, covers: ENGINE, command: commandOf(`tests/${directory}/${file}`), ...settings, ...SPECIAL[name] };
   });
 
-const TROUBLED = `postgresql patroni redis sentinel redis-cluster mariadb galera mysql mongodb etcd zookeeper rabbitmq kafka
-  kafka-zookeeper cassandra opensearch`;
+const TROUBLED = `postgresql patroni redis sentinel redis-cluster mariadb galera mysql mongodb etcd zookeeper rabbitmq kafka`;
+const TROUBLED_IN_BACKUPS = `kafka-zookeeper cassandra opensearch`;
+
+/** All rows of a database take an hour or more, so they are run and recorded in parts. */
+const TROUBLES = {
+  links: 'stopped-link,wrong-password',
+  lag: 'far-behind,hanging-member',
+  leaders: 'read-only,no-leader,two-leaders',
+  data: 'empty-replica,foreign-member,empty-leader',
+  disks: 'full-disk,sole-copy',
+  healthy: 'healthy',
+};
 
 const UPGRADED = `redis redis-sentinel redis-cluster patroni mysql mysql-group-replication mariadb mariadb-galera mongodb etcd
   etcd-secure zookeeper kafka rabbitmq cassandra opensearch elasticsearch ledger-store`;
@@ -62,6 +72,7 @@ const search = (name, covers, seeds, ...args) => ({ name, covers, seeds, minutes
 const sequences = (name, seeds, ...flags) =>
   search(name, ENGINE, seeds, 'tools/sequences.mjs', ...flags, '--seeds', `${seeds}`, '--first');
 const suite = (name, minutes, command, settings) => ({ name, minutes, command, covers: PRODUCT, ...settings });
+const troubles = (name, env) => suite(`troubles/${name}`, 30, vitest('troubles'), { covers: ENGINE, env });
 
 export const SUITES = [
   sequences('search/sequences', 1000),
@@ -87,9 +98,12 @@ export const SUITES = [
   ),
   ...eachFile('sequences', { minutes: 30 }),
   ...eachFile('outages', { minutes: 10 }),
-  ...TROUBLED.split(/\s+/).map((name) =>
-    suite(`troubles/${name}`, 90, vitest('troubles'), { covers: ENGINE, env: { PERDURE_DATABASES: name } }),
+  ...TROUBLED.split(/\s+/).flatMap((name) =>
+    Object.entries(TROUBLES).map(([part, rows]) =>
+      troubles(`${name}/${part}`, { PERDURE_DATABASES: name, PERDURE_TROUBLES: rows }),
+    ),
   ),
+  ...TROUBLED_IN_BACKUPS.split(/\s+/).map((name) => troubles(name, { PERDURE_DATABASES: name })),
   ...eachFile('charts', { minutes: 90, needs: ['PERDURE_CHARTS'] }),
   ...eachFile('cluster', { minutes: 30, covers: PRODUCT }, (path) => [
     'tools/cluster/bed.sh',

@@ -190,7 +190,9 @@ export class Guard {
       } catch (error) {
         // After a Conflict, judge the request again, because another member may have been granted the permit in the
         // meantime.
-        if (!isStatus(error, 'Conflict') || attempt === MAX_TRIES) throw error;
+        if (!isStatus(error, 'Conflict')) throw error;
+        // `kubectl drain` retries a refusal, but gives up on any other error.
+        if (attempt === MAX_TRIES) throw refusalOf(write, gate.ChangingTooFast({}), snapshot);
       }
     }
   }

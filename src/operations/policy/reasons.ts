@@ -144,7 +144,8 @@ export const gate = reasons({
     `its claim ${p.claim} is being deleted, and would go with the pod. Back up its data, then delete the pod yourself`,
   ClaimUnknown: (p: { claim: string; error: string }) =>
     `whether its claim ${p.claim} is being deleted is unknown: ${p.error}. The operator needs permission to get claims`,
-  ChangingTooFast: (_: None) => 'the pod or its StatefulSet kept changing while the members were queried. Try again',
+  ChangingTooFast: (_: None) =>
+    'the pod, its StatefulSet or its policy kept changing while the members were queried. Try again',
   ScaleToZeroDeletesVolumes: (_: None) =>
     'scaling to 0 would delete the volumes of all members (persistentVolumeClaimRetentionPolicy.whenScaled is Delete)',
 });

@@ -30,16 +30,21 @@ export const hangingMember: Cause = async (stage, { replica }) => {
   return {};
 };
 
-export const fullDisk: Cause = async (stage, { leader }) => {
-  await stage.faults.fillDisk(leader);
-  // A server that has crashed would otherwise wait for its back-off.
-  const hasCrashed = async () => (await stage.pod(leader)).status.containerStatuses[0].restartCount > 0;
-  return {
-    member: leader,
-    writes: 'unreliable',
-    repair: async () => (await hasCrashed()) && stage.faults.restart(leader),
+/** `script` mends what the full disk has left on the volume of a server that crashed. */
+export const fullDiskMendedBy =
+  (script: string): Cause =>
+  async (stage, { leader }) => {
+    await stage.faults.fillDisk(leader);
+    // A server that has crashed would otherwise wait for its back-off.
+    const hasCrashed = async () => (await stage.pod(leader)).status.containerStatuses[0].restartCount > 0;
+    return {
+      member: leader,
+      writes: 'unreliable',
+      repair: async () => (await hasCrashed()) && stage.faults.restart(leader, script),
+    };
   };
-};
+
+export const fullDisk = fullDiskMendedBy('');
 
 /** Cuts each of three members off from the other two. */
 export const splitAll: Cause = async (stage, { leader, replica, last }) => {

@@ -2,7 +2,7 @@ import { srvr, ZOOKEEPER_CLIENT, zookeeperImage } from '../../rig/databases/zook
 import { until } from '../../rig/waiting.ts';
 import type { Stage } from '../stage.ts';
 import type { Subject } from '../subject.ts';
-import { fullDisk, hangingMember, swapVolume, theOneThat } from './common.ts';
+import { fullDiskMendedBy, hangingMember, swapVolume, theOneThat } from './common.ts';
 
 async function isolate(s: Stage, pod: string) {
   await s.faults.partition(
@@ -42,7 +42,8 @@ export const zookeeper: Subject = {
       return { looksLike: 'two-leaders', repair };
     },
     'hanging-member': hangingMember,
-    'full-disk': fullDisk,
+    // The server does not start with a transaction log whose 16-byte header is incomplete.
+    'full-disk': fullDiskMendedBy("find . -path '*/version-2/log.*' -size -16c -print -delete"),
     'far-behind': 'the leader drops a follower after syncLimit, which is a stopped link',
     'wrong-password': 'the queries need no login',
     'read-only': 'only a server without a quorum is read-only, which is a stopped link',
