@@ -199,8 +199,8 @@ export class Run {
       await stage.healthy();
       if (row === 'healthy')
         return await until('the policy is at rest', async () => (await stage.status()).phase === 'Settled');
-      // The errors of a trouble are reported for two more minutes.
-      await isReleased(stage, ['ErrorsLogged']);
+      // The errors of a trouble are reported for two more minutes, and a crash on a full disk for ten.
+      await isReleased(stage, ['ErrorsLogged', ...(row === 'full-disk' ? ['ContainerRestarted'] : [])]);
       this.#tally.add(row, 'repair', 'released');
     } catch (error) {
       await this.#fail(row, 'repair', error);
