@@ -99,11 +99,16 @@ export class Run {
       '--prefix',
       '--tail=6',
     ]);
+    // The cause of a crash is far above the end of its log.
+    const crashes = [];
+    for (const name of stage.members)
+      if (!(await stage.isReady(name).catch(() => true)))
+        crashes.push((await stage.kube.try(['logs', name, '--prefix', '--tail=150'])).stdout);
     const details = [
       message,
       JSON.stringify(members),
       ...timeline.slice(-5).map(({ says }) => says),
-      ...logs.stdout.split('\n'),
+      ...[logs.stdout, ...crashes].join('').split('\n'),
     ];
     this.#tally.add(row, step, 'failed', [error.message, ...details].join('\n  '));
     await this.discard();
@@ -200,7 +205,10 @@ export class Run {
       if (row === 'healthy')
         return await until('the policy is at rest', async () => (await stage.status()).phase === 'Settled');
       // The errors of a trouble are reported for two more minutes, and a crash on a full disk for ten.
-      await isReleased(stage, ['ErrorsLogged', ...(row === 'full-disk' ? ['ContainerRestarted'] : [])]);
+      await isReleased(stage, [
+        'ErrorsLogged',
+        ...(row === 'full-disk' ? ['ContainerRestarted', 'ProcessKilled'] : []),
+      ]);
       this.#tally.add(row, 'repair', 'released');
     } catch (error) {
       await this.#fail(row, 'repair', error);

@@ -35,13 +35,15 @@ export const fullDiskMendedBy =
   (script: string): Cause =>
   async (stage, { leader }) => {
     await stage.faults.fillDisk(leader);
-    // A server that has crashed would otherwise wait for its back-off.
-    const hasCrashed = async () => (await stage.pod(leader)).status.containerStatuses[0].restartCount > 0;
-    return {
-      member: leader,
-      writes: 'unreliable',
-      repair: async () => (await hasCrashed()) && stage.faults.restart(leader, script),
-    };
+    // A server that has crashed would otherwise wait for its back-off. So would one that failed to copy its data.
+    async function repair() {
+      const hasCrashed = async (name: string) => (await stage.pod(name)).status.containerStatuses[0].restartCount > 0;
+      if (await hasCrashed(leader)) await stage.faults.restart(leader, script);
+      const isStuck = async (name: string) => !(await stage.isReady(name)) && hasCrashed(name);
+      for (const name of stage.members)
+        if (name !== leader && (await isStuck(name).catch(() => false))) await stage.faults.restart(name);
+    }
+    return { member: leader, writes: 'unreliable', repair };
   };
 
 export const fullDisk = fullDiskMendedBy('');
