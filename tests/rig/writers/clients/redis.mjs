@@ -15,8 +15,9 @@ const bySentinel = {
   sentinelTLS: tls,
   enableTLSForSentinelMode: Boolean(tls),
 };
+// An idle writer may start before its cluster is formed.
 const redis = CLUSTER
-  ? new Redis.Cluster([{ host: CLUSTER }], { redisOptions: options, slotsRefreshTimeout: 3000 })
+  ? new Redis.Cluster([{ host: CLUSTER }], { redisOptions: options, slotsRefreshTimeout: 3000, lazyConnect: true })
   : new Redis({ ...options, ...(HOST ? { host: HOST } : bySentinel) });
 redis.on('error', () => {});
 
