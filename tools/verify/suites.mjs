@@ -14,6 +14,9 @@ const filesIn = (directory) =>
     .sort();
 
 const upgrades = (pattern) => vitest('backups', 'tests/backups/upgrade.test.ts', `--testNamePattern=${pattern}`);
+const sentinelRotations = (pattern) =>
+  vitest('databases', 'tests/databases/rotate-sentinel.test.ts', `--testNamePattern=${pattern}`);
+const SIDECARS = 'Sentinel (sidecars|rewritten-files) ';
 
 /** What some test files need, or take, beyond the others in their directory. `needs` names variables that only you can set. */
 const SPECIAL = {
@@ -35,7 +38,7 @@ const SPECIAL = {
   'databases/operator': { needs: ['PERDURE_UPSTREAM'] },
   'databases/rebuild': { minutes: 90 },
   'databases/rotate': { minutes: 30 },
-  'databases/rotate-sentinel': { minutes: 120 },
+  'databases/rotate-sentinel': { minutes: 90, command: sentinelRotations(`^(?!.*${SIDECARS})`) },
   'databases/values': { minutes: 20, env: { PERDURE_VALUES: 'all' } },
   'databases/witness': { minutes: 30, env: { PERDURE_WITNESS: 'all' } },
   'databases/postgresql-versions': { minutes: 45 },
@@ -88,6 +91,7 @@ export const SUITES = [
       env: { PERDURE_RABBITMQ: '3.13.7' },
     }),
   ),
+  suite('databases/rotate-sentinel-sidecars', 90, sentinelRotations(SIDECARS), { covers: ENGINE }),
   suite('databases/mysql-dump-of-mysql', 10, vitest('databases', 'tests/databases/mysql-dump.test.ts'), {
     covers: ENGINE,
     env: { PERDURE_DUMP_FLAVOR: 'mysql' },
