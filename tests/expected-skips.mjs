@@ -36,6 +36,14 @@ export const EXPECTED_SKIPS = [
     when: !env.PERDURE_BED_STATE,
     test: /capture of the network/,
   }),
+  skip('tests/charts/migrate', "it needs CloudNativePG's images", {
+    when: !env.PERDURE_CNPG,
+    test: /with CloudNativePG|regression database by dump/,
+  }),
+  skip('tests/charts/migrate', "it needs the database of PostgreSQL's regression suite", {
+    when: !env.PERDURE_REGRESSION_SQL,
+    test: /regression database/,
+  }),
   skip('tests/databases/postgresql-log', "it needs PostgreSQL's source tree", {
     when: !env.PERDURE_PG_REGRESS,
     test: /regression suite/,

@@ -30,6 +30,7 @@ const SPECIAL = {
   'backups/upgrade': { command: upgrades('^(?!.*profile \\S+;)') },
   'backups/upgrade-postgresql': { minutes: 45 },
   'charts/harsh': { minutes: 45, needs: ['PERDURE_CHARTS', 'PERDURE_CHART_IMAGES'] },
+  'charts/migrate': { minutes: 60, needs: ['PERDURE_CHARTS', 'PERDURE_CHART_IMAGES'] },
   'cluster/adoption': { needs: ['PERDURE_CHARTS'] },
   'databases/cassandra-scale': { minutes: 45 },
   'databases/certificates': { minutes: 25 },
