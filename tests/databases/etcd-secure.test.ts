@@ -92,7 +92,7 @@ describeTrial({
       const passed = checks.filter(({ result }) => result === 'passed').map(({ name }) => name);
       expect([verified, passed]).toEqual([
         true,
-        ['checksum', 'snapshot-status', 'placement', 'contents', 'read', 'query'],
+        ['checksum', 'snapshot-status', 'placement', 'contents', 'read', 'query', 'durable-write'],
       ]);
     },
     async 'is restored beside itself as another cluster, with the data on every member'(t) {
