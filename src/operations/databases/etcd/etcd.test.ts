@@ -121,9 +121,9 @@ describe('a voter without a pod', () => {
   const byAddress = (n: number) => entry(n, `10.0.0.${n}`);
   const noticed = (list: object, leader = '250') => {
     const own = { peer: peer({}), answers: [{ header: { member_id: '250' }, leader }, list] };
-    return etcd.derive(own, [own], ['db-0', 'db-1']).notices?.map(({ why }) => why.message);
+    return etcd.derive(own, [own], ['db-0', 'db-1']).notices?.map(({ why }) => why);
   };
-  const STRAY = [expect.stringMatching(/^db-10 .* remove 104$/)];
+  const STRAY = ['EtcdVoterWithoutPod'];
 
   it.each([
     ['is reported', [byName(0), byName(1), byName(10)], STRAY],
@@ -133,7 +133,11 @@ describe('a voter without a pod', () => {
     ['is not a member in another namespace', [byName(0), entry(10, 'db-10.db.other.svc')], undefined],
     ['is not a member that runs elsewhere', [byAddress(0), entry(10, '10.1.0.1', { name: 'vm-10' })], undefined],
   ])('%s', (_, members, expected) => {
-    expect(noticed({ members })).toEqual(expected);
+    expect(noticed({ members })?.map(({ code }) => code)).toEqual(expected);
+  });
+
+  it('has a wording that names the member and its ID', () => {
+    expect(noticed({ members: [byName(0), byName(10)] })[0].message).toMatch(/^db-10 .* remove 104$/);
   });
 
   it('is reported by the leader alone, and only from a list that was read', () => {
