@@ -5,7 +5,7 @@ afterEach(() => vi.restoreAllMocks());
 
 /** Each look at the time finds that it has gone on. */
 function timeFlies(stepMs: number): void {
-  let now = 1_000_000;
+  let now = performance.now();
   vi.spyOn(performance, 'now').mockImplementation(() => {
     now += stepMs;
     return now;

@@ -133,7 +133,7 @@ describe('a voter without a pod', () => {
     ['is not a member in another namespace', [byName(0), entry(10, 'db-10.db.other.svc')], undefined],
     ['is not a member that runs elsewhere', [byAddress(0), entry(10, '10.1.0.1', { name: 'vm-10' })], undefined],
   ])('%s', (_, members, expected) => {
-    expect(noticed({ members })?.map(({ code }) => code)).toEqual(expected);
+    expect(noticed({ members })?.map(({ reason }) => reason)).toEqual(expected);
   });
 
   it('has a wording that names the member and its ID', () => {
