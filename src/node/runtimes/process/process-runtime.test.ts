@@ -591,7 +591,7 @@ describe.skipIf(missing.length > 0)('process runtime', () => {
         session.stderr?.resume();
         return text(session.stdout);
       };
-      await expect.poll(psql, { timeout: 15_000, interval: 200 }).toBe('42\n');
+      await expect.poll(psql, { interval: 200 }).toBe('42\n');
       expect(await world.runtime.stopContainer(state.id, 30_000)).toMatchObject({ exitCode: 0, reason: 'Completed' });
     });
   });
