@@ -22,6 +22,8 @@ export const EXPECTED_SKIPS = [
   otherKind('src/operations/members/contract', /is a valid DataProfile/),
   otherKind('tests/databases/mysql-dump', /^a dump of mysql .*(server's socket|a file system's own directories)/),
   otherKind('tests/databases/mysql-log', /^the binary log of mysql .*(versioned|innodb_strict_mode|at a marker)/),
+  otherKind('tests/databases/rebuild', /-files > is finished by a second run/),
+  otherKind('tests/databases/rotate-sentinel', /rewritten-files > is finished by a second run/),
   otherKind(
     'tests/databases/values',
     /has the checksum of an unchanged table|a collection is renamed|a hash field with an expiry/,
