@@ -254,9 +254,12 @@ describe.skipIf(!canRun || !IMAGES.every(canBuild))('PostgreSQL', () => {
     rmSync(home, { recursive: true, force: true });
   });
 
-  it.concurrent.for(CASES)('$operation, at $at, meets $kind', { timeout: 25 * 60_000 }, async (given, { expect }) => {
+  it.concurrent.for(CASES)('$operation, at $at, meets $kind', { timeout: 25 * 60_000 }, async (given, test) => {
     const { operation, at, kind } = given;
-    const trial = new Trial(`steps-${CASES.indexOf(given)}`, lanes.pop());
+    const nodes = await until('two nodes are free', () => lanes.pop(), 15 * 60_000);
+    const trial = new Trial(`steps-${CASES.indexOf(given)}`, nodes);
+    // A case that times out keeps its nodes until its command has ended.
+    test.signal.addEventListener('abort', () => void trial.heal());
     try {
       await trial.install();
       const ending = await trial.run(await trial.operationOf(operation), given);
@@ -265,7 +268,7 @@ describe.skipIf(!canRun || !IMAGES.every(canBuild))('PostgreSQL', () => {
       const lost = await trial.lostOf(times, operation === 'restore');
       results.push({ operation, at, kind, ...ending, downSeconds, writes: times.length, lost });
       trial.log.unshift(JSON.stringify(results.at(-1)));
-      expect(lost).toBe(0);
+      test.expect(lost).toBe(0);
     } catch (error) {
       for (const args of [
         ['get', 'pods,sts,pvc'],

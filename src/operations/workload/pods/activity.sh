@@ -21,7 +21,8 @@ devices=' '
 while read -r _ _ device _ path _; do
   case $mounts in *" $path "*) devices="$devices$device " ;; esac
 done </proc/self/mountinfo
-while read -r major minor _ reads _ _ _ writes _; do
-  case $devices in *" $major:$minor "*) echo "disk $major:$minor $((reads + writes))" ;; esac
+# Only written sectors count. A disk that blocks writes can still complete reads, and the flushes of any `sync` on the node.
+while read -r major minor _ _ _ _ _ _ _ written _; do
+  case $devices in *" $major:$minor "*) echo "disk $major:$minor $written" ;; esac
 done 2>/dev/null </proc/diskstats
 exit 0

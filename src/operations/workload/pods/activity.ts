@@ -12,8 +12,8 @@ export interface Activity {
   readonly tasks: ReadonlyMap<string, Task>;
   /** A task is in uninterruptible sleep. */
   readonly awaitsDisk: boolean;
-  /** The requests that the claims' block devices have completed. */
-  readonly requests: number;
+  /** The sectors that the claims' block devices have written. */
+  readonly written: number;
 }
 
 export const SAMPLE_MS = 15_000;
@@ -41,13 +41,13 @@ export function activityIn(printed: string): Activity {
       ]),
     ),
     awaitsDisk: tasks.some(([, , state]) => state === 'D'),
-    requests: rows.reduce((sum, [kind, , count]) => sum + (kind === 'disk' ? Number(count) : 0), 0),
+    written: rows.reduce((sum, [kind, , count]) => sum + (kind === 'disk' ? Number(count) : 0), 0),
   };
 }
 
 export function hasAdvanced(before: Activity, now: Activity): boolean {
   // A task that syncs does nothing itself while the kernel writes its pages.
-  if (now.awaitsDisk && now.requests > before.requests) return true;
+  if (now.awaitsDisk && now.written > before.written) return true;
   return [...now.tasks].some(([id, task]) =>
     COUNTERS.some((counter) => task[counter] - (before.tasks.get(id)?.[counter] ?? 0) >= LEAST[counter]),
   );
