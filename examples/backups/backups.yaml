@@ -25,7 +25,7 @@ spec:
         spec:
           serviceAccountName: backups
           restartPolicy: Never
-          securityContext: { runAsUser: 65532, fsGroup: 65532, seccompProfile: { type: RuntimeDefault } }
+          securityContext: { runAsNonRoot: true, runAsUser: 65532, fsGroup: 65532, seccompProfile: { type: RuntimeDefault } }
           volumes:
             - { name: store, persistentVolumeClaim: { claimName: backups } }
           containers:
@@ -52,7 +52,7 @@ spec:
         spec:
           serviceAccountName: backups
           restartPolicy: Never
-          securityContext: { runAsUser: 65532, fsGroup: 65532, seccompProfile: { type: RuntimeDefault } }
+          securityContext: { runAsNonRoot: true, runAsUser: 65532, fsGroup: 65532, seccompProfile: { type: RuntimeDefault } }
           volumes:
             - { name: store, persistentVolumeClaim: { claimName: backups } }
           containers:

@@ -23,7 +23,7 @@ spec:
         spec:
           serviceAccountName: backups
           restartPolicy: Never
-          securityContext: { runAsUser: 65532, fsGroup: 65532, seccompProfile: { type: RuntimeDefault } }
+          securityContext: { runAsNonRoot: true, runAsUser: 65532, fsGroup: 65532, seccompProfile: { type: RuntimeDefault } }
           volumes:
             - { name: store, persistentVolumeClaim: { claimName: backups } }
           containers:
@@ -51,7 +51,7 @@ spec:
         spec:
           serviceAccountName: backups
           restartPolicy: Never
-          securityContext: { runAsUser: 65532, fsGroup: 65532, seccompProfile: { type: RuntimeDefault } }
+          securityContext: { runAsNonRoot: true, runAsUser: 65532, fsGroup: 65532, seccompProfile: { type: RuntimeDefault } }
           volumes:
             - { name: store, persistentVolumeClaim: { claimName: backups } }
           containers:
@@ -76,7 +76,7 @@ spec:
         spec:
           serviceAccountName: backups
           restartPolicy: Never
-          securityContext: { runAsUser: 65532, fsGroup: 65532, seccompProfile: { type: RuntimeDefault } }
+          securityContext: { runAsNonRoot: true, runAsUser: 65532, fsGroup: 65532, seccompProfile: { type: RuntimeDefault } }
           volumes:
             - { name: store, persistentVolumeClaim: { claimName: backups } }
           containers:
