@@ -112,6 +112,22 @@ function recordAfter(
 }
 
 /**
+ * A shard can be named after its slots, so resharding can pass its name to another shard. A record therefore follows a
+ * leader that still has the recorded data, and replaces any record of the new name that has no loss.
+ */
+function withCurrentShards(records: readonly KnownData[], { members }: SetDataFacts): readonly KnownData[] {
+  const followed = records.flatMap((known) => {
+    const { role, shard, identity } = members.find(({ name }) => name === known.member) ?? {};
+    const hasData = role === 'leader' && identity?.known && shortened(identity.value.id) === known.identity;
+    const isSharded = shard !== undefined && known.shard !== undefined;
+    return hasData && isSharded && known.lost === undefined ? { ...known, shard } : [];
+  });
+  const isReplaced = (known: KnownData): boolean =>
+    followed.some(({ member, shard }) => member === known.member || shard === known.shard);
+  return [...records.filter((known) => known.lost !== undefined || !isReplaced(known)), ...followed];
+}
+
+/**
  * Compares the leaders with the `stored` history from the DataPolicy's status, and adds the updated `history` to the
  * facts. The caller must read `stored` before it queries the members. Otherwise `stored` could be newer than the
  * leader's answer, and the leader would seem to have lost writes.
@@ -121,8 +137,9 @@ export function withHistory(
   stored: readonly KnownData[],
   sets: readonly StatefulSet[],
 ): SetDataFacts {
-  const kept = stored.filter(({ setUid }) => sets.some((set) => lastingUid(set) === setUid));
-  const data = withKnownTopology(reported, kept);
+  const own = stored.filter(({ setUid }) => sets.some((set) => lastingUid(set) === setUid));
+  const data = withKnownTopology(reported, own);
+  const kept = withCurrentShards(own, data);
   // Forget a shard only if every member responded, because a shard whose members do not respond may still exist.
   const isComplete = data.members.every(responds) && (data.absent ?? []).length === 0;
   const shards = new Set(

@@ -30,6 +30,11 @@ it('marks an election that follows a permitted stop', () => {
   expect(changes({ ...known, permit: { member: 'db-0' } }, data(SILENT, LEADER))[0][1].afterStop).toBe(true);
 });
 
+it("reports no failover when resharding passes a shard's name on", () => {
+  const leaders = ['a', 'b'].map((shard, at) => ({ member: `db-${at}`, shard }));
+  expect(changes({ leaders }, data({ ...LEADER, shard: 'c' }, { ...LEADER, shard: 'a' }))).toEqual([]);
+});
+
 it('follows each shard separately', () => {
   const leaders = ['a', 'b'].map((shard, at) => ({ member: `db-${at}`, shard }));
   const reported = data({ ...LEADER, shard: 'a' }, SILENT, { ...LEADER, shard: 'b' });

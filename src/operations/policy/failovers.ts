@@ -33,7 +33,10 @@ export function leadersAfter(
   const leaders: KnownLeader[] = [];
   const events: Statement[] = [];
   for (const shard of [...shards].sort()) {
-    const last = before.find((each) => each.shard === shard);
+    // Resharding can pass a shard's name on. A member that now leads another shard has not been replaced.
+    const leadsAnother = ({ member }: KnownLeader): boolean =>
+      data.members.some((each) => each.name === member && each.role === 'leader' && shardOf(each) !== shard);
+    const last = before.find((each) => each.shard === shard && (shard === undefined || !leadsAnother(each)));
     const own = { ...data, members: data.members.filter((each) => shardOf(each) === shard) };
     // Keep the recorded leader during a split brain. A leader that still accepts writes has not been replaced.
     const leader = whySplit(own) === null ? leaderAfter(last, own) : last;
