@@ -258,7 +258,7 @@ describe.skipIf(!canRun || !IMAGES.every(canBuild))('PostgreSQL', () => {
     const { operation, at, kind } = given;
     const nodes = await until('two nodes are free', () => lanes.pop(), 15 * 60_000);
     const trial = new Trial(`steps-${CASES.indexOf(given)}`, nodes);
-    // A case that times out keeps its nodes until its command has ended.
+    // After a timeout, healing lets the command end, which frees the nodes.
     test.signal.addEventListener('abort', () => void trial.heal());
     try {
       await trial.install();

@@ -3,7 +3,11 @@ import { set } from '../base/testing/objects.ts';
 import { whyDataLost, withHistory } from './history.ts';
 
 const leader = (ordinal: number, shard: string, items: number, id = `stream-${ordinal}`) => ({
-  ...{ name: `web-${ordinal}`, role: 'leader', term: 1, at: 0, shard },
+  name: `web-${ordinal}`,
+  role: 'leader',
+  term: 1,
+  at: 0,
+  shard,
   identity: { known: true, value: { of: 'stream', id, items, position: 50 } },
 });
 /** The loss that is on record after these observations. */
@@ -27,6 +31,10 @@ it('finds a loss after resharding', () => {
     reason: 'LeaderLostData',
     params: { member: 'web-1', highest: 436 },
   });
+});
+
+it('finds a loss during resharding', () => {
+  expect(lossAfter(BEFORE, [leader(0, 'c', 0, 'new'), leader(1, 'a', 436)])?.params.member).toBe('web-0');
 });
 
 it('keeps a loss on record through resharding', () => {

@@ -112,15 +112,14 @@ function recordAfter(
 }
 
 /**
- * A shard can be named after its slots, so resharding can pass its name to another shard. A record therefore follows a
- * leader that still has the recorded data, and replaces any record of the new name that has no loss.
+ * A shard can be named after its slots, so resharding can pass its name to another shard. A record therefore follows its
+ * member while that is a leader, and replaces any record of the new name that has no loss.
  */
 function withCurrentShards(records: readonly KnownData[], { members }: SetDataFacts): readonly KnownData[] {
   const followed = records.flatMap((known) => {
-    const { role, shard, identity } = members.find(({ name }) => name === known.member) ?? {};
-    const hasData = role === 'leader' && identity?.known && shortened(identity.value.id) === known.identity;
+    const { role, shard } = members.find(({ name }) => name === known.member) ?? {};
     const isSharded = shard !== undefined && known.shard !== undefined;
-    return hasData && isSharded && known.lost === undefined ? { ...known, shard } : [];
+    return role === 'leader' && isSharded && known.lost === undefined ? { ...known, shard } : [];
   });
   const isReplaced = (known: KnownData): boolean =>
     followed.some(({ member, shard }) => member === known.member || shard === known.shard);
