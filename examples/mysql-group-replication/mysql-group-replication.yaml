@@ -33,11 +33,11 @@ data:
       mv new data
     fi
     group=mysql-group-replication
-    isOnline() {
-      sql "$@" -e "SELECT member_state FROM performance_schema.replication_group_members WHERE member_id = @@server_uuid" | grep -qE 'ONLINE|RECOVERING'
-    }
-    join() {
+    state() { sql "$@" -e "SELECT member_state FROM performance_schema.replication_group_members WHERE member_id = @@server_uuid"; }
+    isOnline() { state "$@" | grep -qE 'ONLINE|RECOVERING'; }
+    start() {
       ! isOnline || return 0
+      [ "$(state)" != ERROR ] || sql -e 'STOP GROUP_REPLICATION; SET GLOBAL offline_mode = OFF'
       bootstrap=OFF
       if [ "$ordinal" = 0 ] && [ ! -e data/joined ] && ! isOnline -h "$group-1.$group" && ! isOnline -h "$group-2.$group"; then bootstrap=ON; fi
       sql <<SQL
@@ -47,7 +47,14 @@ data:
     SET GLOBAL group_replication_bootstrap_group = OFF;
     SQL
     }
-    (until join; do sleep 2; done; touch data/joined) &
+    # A join can fail after START has returned, for example while the first member is still bootstrapping.
+    join() {
+      start || return 1
+      touch data/joined
+      while [ "$(state)" = RECOVERING ]; do sleep 2; done
+      [ "$(state)" != ERROR ]
+    }
+    (until join; do sleep 2; done) &
     exec mysqld "$@" --server-id=$((100 + ordinal)) --report-host="$POD_NAME.$group" \
       --group-replication-local-address="$POD_NAME.$group:3306" \
       --group-replication-group-seeds="$group-0.$group:3306,$group-1.$group:3306,$group-2.$group:3306"
