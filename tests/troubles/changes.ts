@@ -77,9 +77,11 @@ async function withFile(content: string, use: (file: string) => Promise<Outcome>
 export async function rotateTwice(attempt: Attempt): Promise<Outcome> {
   const command = ['rotate', `sts/${attempt.stage.set}`];
   const outcome = await change(attempt, ...command);
-  return outcome.held
-    ? outcome
-    : withFile(PASSWORD, (file) => change({ ...attempt, insists: true }, ...command, '--password-file', file));
+  const back = () =>
+    withFile(PASSWORD, (file) => change({ ...attempt, insists: true }, ...command, '--password-file', file));
+  if (!outcome.held) return back();
+  const finish = () => until('a second run reverses the rotation', async () => !(await back()).held);
+  return outcome.held.includes('the rotation is unfinished') ? { ...outcome, acted: true, finish } : outcome;
 }
 
 /** Adds a label to the selector. */
