@@ -40,6 +40,13 @@ function manifests() {
   return [claim, zooConfig, service, zookeeper, ...objects];
 }
 
+const ALLOW_ALL = {
+  apiVersion: 'networking.k8s.io/v1',
+  kind: 'NetworkPolicy',
+  metadata: { name: 'allow-all' },
+  spec: { podSelector: {}, ingress: [{}], egress: [{}] },
+};
+
 let path = '';
 
 describeBackup({
@@ -88,10 +95,14 @@ describeBackup({
       );
       writeFileSync(join(edited, 'manifests.yaml'), objects.map((each) => JSON.stringify(each)).join('\n---\n'));
       const copy = kube.in('stray');
+      await kube.ok(['create', 'namespace', 'stray']);
+      // Otherwise the NetworkPolicies of the source and of the backup would keep the two apart.
+      for (const each of [kube, copy]) await each.apply(ALLOW_ALL);
       await expect(restore(copy, edited)).rejects.toThrow('would still connect to zookeeper.source');
       await expect(restore(copy, edited, '--source-is-gone')).rejects.toThrow('brokers of another cluster');
       expect(await copy.ok(['get', 'sts/kafka', '-o', 'jsonpath={.spec.replicas}'])).toBe('0');
       await kube.ok(['delete', 'namespace', 'stray']);
+      await kube.ok(['delete', 'networkpolicy', ALLOW_ALL.metadata.name]);
     },
     async 'is refused as part of an application'({ kube }) {
       await expect(backUp(kube, 'app/shop', `${kube.kubeconfig}.store`, '-l', 'app=shop')).rejects.toThrow(
