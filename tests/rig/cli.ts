@@ -4,7 +4,8 @@ import { root } from './paths.ts';
 import { type Running, type RunOptions, start, stdoutOf } from './process.ts';
 
 export const PERDURE_BIN = join(root, 'bin/perdure');
-const BACKUP_TIMEOUT_MS = 300_000;
+/** A backup beside a hanging member waits for several timeouts, and the trouble matrix sets them to 90 s. */
+const BACKUP_TIMEOUT_MS = 600_000;
 
 interface CliOptions extends RunOptions {
   /** A command that runs its arguments, such as `nsenter …`. */
