@@ -99,7 +99,8 @@ export class Release extends Database {
     const { prepare, packages } = this.subject;
     await this.writer.startIdle({ adapter: join(import.meta.dirname, 'clients/timed.mjs'), packages });
     await this.settled();
-    if (prepare) await this.exec(`${this.set}-0`, ['sh', '-c', prepare]);
+    // Bitnami's readiness probe also accepts the temporary server that its entrypoint starts and stops.
+    if (prepare) await retry('the database is prepared', () => this.exec(`${this.set}-0`, ['sh', '-c', prepare]));
     await retry('the writer has connected', () => this.logIn());
     await this.resumeWrites();
     await this.writer.advances();
