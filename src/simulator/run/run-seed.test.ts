@@ -33,3 +33,11 @@ it('shrinks a failing list of steps to those that matter', async () => {
   expect(shrunk?.outcome.steps.map(({ atMs }) => atMs)).toEqual([3, 11]);
   expect(await shrink({ seed: 1, steps: steps.slice(0, 5), invariant: 'S1', run })).toBeNull();
 });
+
+it('accepts a policy that waits for a StatefulSet that was never created', async () => {
+  const parameters = { replicas: {}, policy: { sets: ['database'] } };
+  const steps: Step[] = [{ kind: 'operation', operation: 'create-sharded', parameters, atMs: 0 }];
+  const { finding, evaluations } = await runSeed({ seed: 98_450_126, faultMs: 1000, steps });
+  expect(finding).toBeNull();
+  expect(evaluations.A4).toBeGreaterThan(0);
+}, 60_000);

@@ -93,8 +93,11 @@ export const A4: CheckerDefinition = {
       },
       settled() {
         evaluated();
-        const { phase, message, action, permit } = history.now(POLICY_KEY)?.status ?? {};
-        if (phase !== 'Settled' || action !== undefined || permit !== undefined)
+        const { spec, status } = history.now(POLICY_KEY) ?? {};
+        const { phase, message, action, permit } = status ?? {};
+        // A fault can interrupt the user between creating the policy and its StatefulSets.
+        const lacksSet = spec?.sets.some((name: string) => !history.now(`apps/statefulsets/default/${name}`));
+        if (phase !== (lacksSet ? 'Waiting' : 'Settled') || action !== undefined || permit !== undefined)
           violated(`the policy reports: ${message}`);
         for (const name of sharded.maintenance.keys()) violated(`${name} is still in maintenance`);
         for (const name of sharded.excluded) violated(`${name} is still excluded`);
