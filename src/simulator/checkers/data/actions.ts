@@ -93,10 +93,10 @@ export const A4: CheckerDefinition = {
       },
       settled() {
         evaluated();
-        const { spec, status } = history.now(POLICY_KEY) ?? {};
-        const { phase, message, action, permit } = status ?? {};
+        const policy = history.now(POLICY_KEY);
+        const { phase, message, action, permit } = policy?.status ?? {};
         // A fault can interrupt the user between creating the policy and its StatefulSets.
-        const lacksSet = spec?.sets.some((name: string) => !history.now(`apps/statefulsets/default/${name}`));
+        const lacksSet = policy?.spec.sets.some((name: string) => !history.now(`apps/statefulsets/default/${name}`));
         if (phase !== (lacksSet ? 'Waiting' : 'Settled') || action !== undefined || permit !== undefined)
           violated(`the policy reports: ${message}`);
         for (const name of sharded.maintenance.keys()) violated(`${name} is still in maintenance`);
