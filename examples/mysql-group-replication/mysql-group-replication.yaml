@@ -52,7 +52,7 @@ data:
       start || return 1
       touch data/joined
       while [ "$(state)" = RECOVERING ]; do sleep 2; done
-      [ "$(state)" != ERROR ]
+      state | grep -qE 'ONLINE|OFFLINE'
     }
     (until join; do sleep 2; done) &
     exec mysqld "$@" --server-id=$((100 + ordinal)) --report-host="$POD_NAME.$group" \
