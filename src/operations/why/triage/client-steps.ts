@@ -41,14 +41,19 @@ function pathOf(route: Route, { from }: Prober, world: World): Path | string {
     : { address: { host: clusterIP, port }, direct, target: `Service ${service} port ${port}` };
 }
 
+/** A client that also names a host outside the set may be served there. */
+const mayGoElsewhere = ({ fallbacks }: ClientPod): boolean => fallbacks.includes(undefined);
+
 /** The connections that NetworkPolicies deny to real clients. A member cannot try those. */
 function denials(route: Route, clients: readonly ClientPod[], world: World): readonly ProbeStep[] {
   const { service, port, targetPort, backends } = route;
   const failed = { step: 'connect', outcome: 'failed', target: `Service ${service} port ${port}` } as const;
-  const denied = clients.flatMap(({ pod }): readonly ProbeStep[] => {
+  const denied = clients.flatMap((client): readonly ProbeStep[] => {
+    const { pod } = client;
     const by = backends.map((backend) => deniedBy(pod, backend, targetPort, world));
     if (!by.every(Boolean)) return [];
-    return [{ ...failed, pod: pod.metadata.name ?? '', message: `${by[0]} denies the connection`, affects: 'all' }];
+    const affects = mayGoElsewhere(client) ? 'some' : 'all';
+    return [{ ...failed, pod: pod.metadata.name ?? '', message: `${by[0]} denies the connection`, affects }];
   });
   if (denied.length > 0) return denied.slice(0, 1);
   const closed = backends.map((backend) => closedBy(backend, targetPort, world));
@@ -76,13 +81,13 @@ export const withoutService = (name: string, clients: readonly ClientPod[]): rea
   clients
     .filter(({ service }) => service === name)
     .slice(0, 1)
-    .map(({ pod: { metadata } }) => ({
+    .map(({ pod: { metadata }, fallbacks }) => ({
       step: 'resolve',
       outcome: 'failed',
       pod: metadata.name ?? '',
       target: `Service ${name}`,
       message: `pod ${metadata.name} names it, but it does not exist`,
-      affects: 'all',
+      affects: fallbacks.every((each) => each === name) ? 'all' : 'some',
     }));
 
 async function connect(prober: Prober, route: Route, path: Path, plan: ClientPlan): Promise<Result> {
@@ -145,10 +150,13 @@ export async function tryAsClient(prober: Prober, plan: ClientPlan, world: World
     const hasExpired = blamesPassword && plan.hasExpired(login);
     const othersWork = steps.some(({ step, outcome }) => step === 'login' && outcome === 'passed');
     const whose = client === undefined ? '' : ` like pod ${client.pod.metadata.name}`;
+    // A client with several hosts passes over a read-only one.
+    const hasOneHost = client?.fallbacks.length === 0;
+    const isPartial = client === undefined ? mayBeUnused || othersWork : mayGoElsewhere(client);
     add('login', `${target} as ${login.user || 'the default user'}${whose}`, loginResult(verdict, login, hasExpired), {
-      ...(client && verdict.kind === 'served' && verdict.readOnly && { readOnly: verdict.readOnly }),
+      ...(hasOneHost && verdict.kind === 'served' && verdict.readOnly && { readOnly: verdict.readOnly }),
       ...(blamesPassword && !hasExpired && login.secret !== undefined && { secret: login.secret }),
-      affects: client === undefined && (mayBeUnused || othersWork) ? 'some' : 'all',
+      affects: isPartial ? 'some' : 'all',
     });
   }
 

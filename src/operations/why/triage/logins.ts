@@ -6,6 +6,8 @@ import type { ClientDriver } from '../../databases/client-driver.ts';
 import type { DataProfile } from '../../databases/profile.ts';
 import { containerFor } from '../../members/select.ts';
 
+const MAX_HOSTS = 9;
+
 export interface Login {
   /** Empty for the default user. */
   readonly user: string;
@@ -25,6 +27,8 @@ export interface ClientPod {
   readonly port: number | undefined;
   /** Undefined unless the pod's variables give both the user and the password. */
   readonly login: Login | undefined;
+  /** The Services of the other hosts that it may connect to instead. Undefined stands for a host outside the set. */
+  readonly fallbacks: readonly (string | undefined)[];
 }
 
 /** Programs strip the final newline of a file, but not that of a variable. */
@@ -73,18 +77,35 @@ interface Setting {
   readonly secret: string | undefined;
 }
 
-function fromUrl({ text = '', secret }: Value, driver: ClientDriver): readonly Setting[] {
-  const [, scheme = '', rest] = /^([\w:+]+):\/\/(\S+)$/.exec(text.trim()) ?? [];
+/** Returns one setting for each of the URL's hosts. */
+function fromUrl(url: string, secret: string | undefined, driver: ClientDriver): readonly Setting[] {
+  const [, scheme = '', account = '', hosts = '', rest = ''] =
+    /^([\w:+]+):\/\/([^\s/?#]*@)?([^\s/?#@]+)([/?#]\S*)?$/.exec(url) ?? [];
   if (!driver.schemes.test(scheme)) return [];
   try {
-    const { hostname: host, port, username, password, pathname, searchParams } = new URL(`db://${rest}`);
-    const [user, plain, database = ''] = [username, password, pathname.slice(1)].map(decodeURIComponent);
-    const sslMode = searchParams.get('sslmode');
-    return [{ host, port, sslMode, user, password: plain || undefined, database, secret: secret?.name }];
+    return hosts.split(',', MAX_HOSTS).map((each) => {
+      const {
+        hostname: host,
+        port,
+        username,
+        password,
+        pathname,
+        searchParams,
+      } = new URL(`db://${account}${each}${rest}`);
+      const [user, plain, database = ''] = [username, password, pathname.slice(1)].map(decodeURIComponent);
+      return { host, port, sslMode: searchParams.get('sslmode'), user, password: plain || undefined, database, secret };
+    });
   } catch {
     return [];
   }
 }
+
+/** Reads a URL, or a list of them like etcd's endpoints. */
+const fromUrls = ({ text = '', secret }: Value, driver: ClientDriver): readonly Setting[] =>
+  text
+    .trim()
+    .split(/,(?=[\w:+]+:\/\/)/, MAX_HOSTS)
+    .flatMap((url) => fromUrl(url, secret?.name, driver));
 
 /** Reads variables with a common prefix, such as DB_HOST, DB_USER and DB_PASSWORD. */
 function fromGroup(name: string, values: Values): readonly Setting[] {
@@ -101,6 +122,12 @@ function fromGroup(name: string, values: Values): readonly Setting[] {
   return [{ host, port, sslMode, user, password: textOf(password), database, secret: password?.secret?.name }];
 }
 
+function loginOf({ sslMode, user = '', password, database, secret }: Setting, driver: ClientDriver): Login | undefined {
+  if (password === undefined || (user === '' && !driver.mayBeOpen) || [user, password, database].some(isUnexpanded))
+    return undefined;
+  return { user, password, database, needsTls: /^(require|verify-)/.test(sslMode ?? ''), secret, isAdmin: false };
+}
+
 /** The connections to these Services that a pod's variables describe. */
 export function clientsIn(
   pod: Pod,
@@ -108,19 +135,19 @@ export function clientsIn(
   driver: ClientDriver,
   sources: Sources,
 ): readonly ClientPod[] {
-  const settings = pod.spec.containers.flatMap((container) => {
+  const connections = pod.spec.containers.flatMap((container) => {
     const values = valuesIn(container, pod.spec, sources);
-    return [...values].flatMap(([name, value]) => [...fromUrl(value, driver), ...fromGroup(name, values)]);
+    return [...values].flatMap(([name, value]) => [fromUrls(value, driver), fromGroup(name, values)]);
   });
-  return settings.flatMap(({ host, port, sslMode, user, password, database, secret }): readonly ClientPod[] => {
-    const service = serviceIn(host, services, pod.metadata.namespace ?? '');
-    if (service === undefined) return [];
-    const isKnown =
-      password !== undefined &&
-      (Boolean(user) || driver.mayBeOpen) &&
-      ![user ?? '', password, database].some(isUnexpanded);
-    const needsTls = /^(require|verify-)/.test(sslMode ?? '');
-    const login = isKnown ? { user: user ?? '', password, database, needsTls, secret, isAdmin: false } : undefined;
-    return [{ pod, service, port: Number(port) || undefined, login }];
+  return connections.flatMap((settings) => {
+    const named = settings.map(({ host }) => serviceIn(host, services, pod.metadata.namespace ?? ''));
+    return settings.flatMap((setting, at): readonly ClientPod[] => {
+      const service = named[at];
+      // The members behind a headless Service are one route.
+      const isRepeated = settings.slice(0, at).some(({ port }, n) => named[n] === service && port === setting.port);
+      if (service === undefined || isRepeated) return [];
+      const port = Number(setting.port) || undefined;
+      return [{ pod, service, port, login: loginOf(setting, driver), fallbacks: named.toSpliced(at, 1) }];
+    });
   });
 }

@@ -110,6 +110,11 @@ async function why({ objects = {}, members = [LEADER, {}, {}], profile = 'postgr
   };
 }
 
+function withUrl(value: string, scene: Scene = {}) {
+  const containers = [{ name: 'app', env: [{ name: 'URL', value }] }];
+  return why({ ...scene, objects: { ...scene.objects, pods: [{ ...APP, spec: { ...APP.spec, containers } }] } });
+}
+
 const repeated = (line: string, ages = [30, 20, 10]) => ages.map((age) => [age, line] as const);
 const logged = (level: string, message: string) => `2026-01-15 11:59:00.000 UTC [7] ${level}:  ${message}`;
 
@@ -182,10 +187,6 @@ describe('as a client', () => {
   });
 
   it("uses a client's own port and TLS mode, and says if it knows no account", async () => {
-    const withUrl = (value: string) => {
-      const containers = [{ name: 'app', env: [{ name: 'URL', value }] }];
-      return why({ objects: { pods: [{ ...APP, spec: { ...APP.spec, containers } }] } });
-    };
     const wrongPort = await withUrl('postgres://app:app-password@db:5433/shop');
     expect(wrongPort.first).toMatchObject({ severity: 'warning', params: { target: 'Service db port 5433' } });
     expect(wrongPort.logins).toEqual([`postgres:${PASSWORD}`]);
@@ -194,6 +195,31 @@ describe('as a client', () => {
     const { text, headline } = await withUrl('postgres://app@db/shop');
     expect(text).toMatch(/not tried .* like pod app: its variables give no/);
     expect(headline).toMatch(/^no blocker found/);
+  });
+
+  it.each([
+    ['postgresql://app:a,b@c@web-0.db:5432,web-1.db:5432/shop?target_session_attrs=read-write', 'blocks'],
+    ['postgres://app:a,b@c@web-0.db/shop,postgres://app:a,b@c@web-1.db/shop', 'blocks'],
+    ['postgres://app:a,b@c@db.example.com,db/shop', 'warning'],
+  ])('tries the account of a client with several hosts once: %s', async (url, severity) => {
+    const { first, logins } = await withUrl(url, { login: (user) => (user === 'app' ? REJECTED : null) });
+    expect(first).toMatchObject({ severity, reason: 'LoginFails' });
+    expect(logins).toEqual(['app:a,b@c', `postgres:${PASSWORD}`]);
+  });
+
+  it('lets a client with several hosts meet a standby', async () => {
+    const login = () => 'read-only: the server is a standby';
+    const { findings } = await withUrl('postgres://app:app-password@web-0.db,web-1.db/shop', { login });
+    expect(findings.map(({ reason }) => reason)).not.toContain('SessionReadOnly');
+  });
+
+  it.each([
+    ['web-0.db,web-1.db', 'blocks'],
+    ['db,db.example.com', 'warning'],
+  ])('judges a NetworkPolicy that denies a client of %s', async (hosts, severity) => {
+    const objects = { networkPolicies: [denyAll(['Ingress'])] };
+    const { first } = await withUrl(`postgres://app:app-password@${hosts}/shop`, { objects });
+    expect(first).toMatchObject({ severity, reason: 'ConnectFails' });
   });
 
   it('puts a leader with other data before the logins that fail because of it', async () => {
