@@ -6,7 +6,6 @@ import {
   chmodSync,
   chownSync,
   copyFileSync,
-  cpSync,
   existsSync,
   mkdirSync,
   mkdtempSync,
@@ -19,6 +18,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { newestKubectl } from '../rig/kubectl.ts';
+import { pack } from '../rig/pack.ts';
 import { root } from '../rig/paths.ts';
 import { has } from '../rig/process.ts';
 import { matches, stepsOf, withOutputs } from './tutorial.ts';
@@ -55,12 +55,7 @@ const installed = join(prefix, 'lib/node_modules/perdure');
 
 beforeAll(() => {
   chmodSync(work, 0o755);
-  // Pack a copy: in the checkout, `npm pack` would rebuild dist/, which other suites are using.
-  const { files, bundleDependencies = [] } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
-  const copy = join(work, 'package');
-  for (const path of ['package.json', ...files, ...bundleDependencies.map((name: string) => `node_modules/${name}`)])
-    cpSync(join(root, path), join(copy, path), { recursive: true });
-  const tarball = join(copy, execFileSync('npm', ['pack', '--silent'], { cwd: copy, encoding: 'utf8' }).trim());
+  const tarball = pack(work);
   execFileSync('npm', ['install', '-g', '--prefix', prefix, '--prefer-offline', '--no-fund', '--no-audit', tarball]);
   if (kubectl !== undefined) copyFileSync(kubectl.path, join(prefix, 'bin/kubectl'));
 }, 300_000);

@@ -4,6 +4,7 @@ import { copyFileSync, cpSync, existsSync, mkdirSync, readdirSync, readFileSync,
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { kubectls } from '../rig/kubectl.ts';
+import { pack } from '../rig/pack.ts';
 import { root } from '../rig/paths.ts';
 import type { Architecture } from './architectures.ts';
 
@@ -74,9 +75,7 @@ function localImage(arch: Architecture, directory: string): string {
   mkdirSync(join(prefix, 'bin'), { recursive: true });
   for (const [name, path] of Object.entries(programsFor(arch))) copyFileSync(path, join(prefix, 'bin', name));
   cpSync(GUEST, prefix, { recursive: true });
-  const tarball =
-    process.env.PERDURE_HOSTS_TARBALL ??
-    join(directory, run('npm', 'pack', '--silent', '--pack-destination', directory).trim());
+  const tarball = process.env.PERDURE_HOSTS_TARBALL ?? pack(directory);
   const flags = ['--ignore-scripts', '--prefer-offline', '--no-audit', '--no-fund', '--loglevel=error'];
   run('npm', 'install', '--global', '--prefix', prefix, `--cpu=${arch.node}`, ...flags, tarball);
   const image = join(directory, 'local.img');

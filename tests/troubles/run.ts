@@ -41,6 +41,10 @@ const applies = (action: string, { actions = ACTION_NAMES, inBackup, hasPhysical
 
 const isWritable = ({ writes }: Scene) => writes === 'accepted' || writes === 'quiet';
 
+/** The errors of a command that could not start, was called wrongly, or has a bug. */
+const NO_REFUSAL =
+  /not built yet|Cannot find module|add --help for usage|Cannot read properties of|is not (a function|iterable)|Node\.js v\d/;
+
 /** Takes one database through its rows. It is installed again only after a failure or a full disk, or after a scale-down has removed a member. */
 export class Run {
   readonly #subject: Subject;
@@ -160,6 +164,7 @@ export class Run {
     );
     await stage.writer.call('suspend');
     if (unsupported) return this.#tally.add(row, action, 'n/a', unsupported);
+    if (NO_REFUSAL.test(held ?? '')) throw new Error(`the command did not refuse, but broke: ${held}`);
     if (row === 'healthy' && held) throw new Error(`a healthy database is held: ${held}`);
 
     const hasShrunk = action === 'scale-down' && stopped.length > 0;

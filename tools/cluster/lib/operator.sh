@@ -28,7 +28,7 @@ push_operator_image() {
   rm -rf "$STATE/build"
   mkdir -p "$context"
   cp "$CHECKOUT/examples/operator/Dockerfile" "$context/"
-  (cd "$CHECKOUT" && npm pack --silent --pack-destination "$context" >/dev/null)
+  node "$CHECKOUT/tools/pack.mjs" "$context" >/dev/null
   tag=$(cat "$context"/* | sha256sum | cut -c1-12)
   if ! has_image "perdure:$tag"; then
     say "building $OPERATOR_REPOSITORY:$tag"
@@ -64,6 +64,6 @@ prepare_adoption() {
   local tarball
   push_chart_image
   rm -rf "$STATE/installed"
-  tarball=$(cd "$CHECKOUT" && npm pack --silent --pack-destination "$STATE")
-  npm install --global --silent --no-audit --no-fund --prefix "$STATE/installed" "$STATE/$tarball"
+  tarball=$(node "$CHECKOUT/tools/pack.mjs" "$STATE" | tail -n 1)
+  npm install --global --silent --no-audit --no-fund --prefix "$STATE/installed" "$tarball"
 }
