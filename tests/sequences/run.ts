@@ -92,7 +92,10 @@ export class Sequence {
     const { scene, oracle } = this;
     const { clock } = scene.world;
     const { command } = process.step;
-    const keepsDown = () => isJudged && scene.isMemberHeld && !process.hasWiped;
+    // Read replicas cannot get the restored data from a primary without power, and must not serve the former data.
+    // A command that ends then must say that it leaves them stopped.
+    const keepsDown = (isSaid = true) =>
+      isJudged && !process.hasWiped && scene.isMemberHeld({ excusesReaders: isSaid && scene.isPrimaryPoweredOff });
     let [timer, ranMs, forMs] = [undefined, 0, 0];
     const watch = () => {
       timer = clock.setTimer(WATCH_MS, () => {
@@ -110,7 +113,8 @@ export class Sequence {
       tookMs: clock.now() - process.interruptedAt,
       withinMs: process.step.fault?.withinMs,
     });
-    if (outcome.status === 'failed' && keepsDown()) oracle.keepsDown(command, { hasEnded: true });
+    if (outcome.status === 'failed' && keepsDown(process.codes.includes('ReplicasStayStopped')))
+      oracle.keepsDown(command, { hasEnded: true });
     return outcome;
   }
 
@@ -160,7 +164,7 @@ export class Sequence {
     const { status, result } = await this.watched(
       process,
       call(options),
-      isAlone && leavesControl(fault) && !scene.isMemberHeld,
+      isAlone && leavesControl(fault) && !scene.isMemberHeld(),
     );
     scene.trace?.(`=> ${status}`);
     if (status !== 'refused' && command in CAUSES) oracle.expect(CAUSES[command]);

@@ -149,12 +149,17 @@ export class Scene {
   }
 
   /** Whether a member is kept from starting, by a scale-down, a deleted StatefulSet or a finalizer on its stopped pod. */
-  get isMemberHeld() {
+  isMemberHeld({ excusesReaders = false } = {}) {
     const { database, setup } = this;
     const isScaledDown = (name) => !database.object('apps/statefulsets', name)?.spec.replicas;
     const isHeld = ({ metadata }) => metadata.deletionGracePeriodSeconds === 0 && metadata.finalizers?.length > 0;
     const pods = [...this.world.history.all('core/pods').values()].filter(({ metadata }) => isMember(metadata.name));
-    return isScaledDown('db') || Boolean(setup.hasReaders && isScaledDown('db-read')) || pods.some(isHeld);
+    const areReadersHeld = Boolean(setup.hasReaders && !excusesReaders && isScaledDown('db-read'));
+    return isScaledDown('db') || areReadersHeld || pods.some(isHeld);
+  }
+
+  get isPrimaryPoweredOff() {
+    return this.surroundings.isPoweredOff(this.database.object('core/pods', 'db-0')?.spec.nodeName);
   }
 
   setSecret(password) {

@@ -19,6 +19,8 @@ export class Surroundings {
     return [...this.#lasting.keys()].map((key) => key.split(' ')[0]);
   }
 
+  isPoweredOff = (node) => this.#lasting.has(`power-off ${node}`);
+
   #pods = () => [...this.scene.world.history.all('core/pods').values()].filter(({ spec }) => spec.nodeName);
 
   /** A low `pick` prefers the node of a helper pod. */

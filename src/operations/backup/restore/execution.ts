@@ -7,7 +7,7 @@ import { nullIfMissing } from '../../base/reads.ts';
 import { deleteIfMarked } from '../../custody/created.ts';
 import { deleteOwn } from '../../custody/effects.ts';
 import { Journal } from '../../custody/journal.ts';
-import { returnReplicaSets } from '../../custody/swap/replica-sets.ts';
+import { returnReplicaSets, warnOfStoppedReplicas } from '../../custody/swap/replica-sets.ts';
 import { isOfMover } from '../../movers/mover.ts';
 import { watchingHelpers } from '../../workload/pods/stall-watch.ts';
 import { isDeployment, resourceOf } from '../../workload/workload.ts';
@@ -216,6 +216,7 @@ export class Execution {
     await journal.release(true);
     // Do not undo the restore once its last step has begun, because the restored data has then passed its checks.
     if (canUndo && !context.signal.aborted && !this.#begun.has('finish')) return 'used';
+    if (target.inPlace) await warnOfStoppedReplicas(uncancellable(context), namespace, set.metadata.name ?? '');
     context.warn(
       `${namespace}/${set.metadata.name} is ${commands === undefined || commands.assembly || this.#begun.has('finish') ? 'not deleted' : 'left with one member'}, since clients may have written to it. The same command resumes the restore; --no-verify skips the checks of its contents.`,
     );

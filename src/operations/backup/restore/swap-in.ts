@@ -6,7 +6,7 @@ import { type Context, OperationError } from '../../base/context.ts';
 import { bindingOf } from '../../custody/swap/bindings.ts';
 import { checkCanStop } from '../../custody/swap/preflight.ts';
 import { volumeOf } from '../../custody/swap/rebind.ts';
-import { returnReplicaSets, stopReplicaSets } from '../../custody/swap/replica-sets.ts';
+import { returnReplicaSets, stopReplicaSets, warnOfStoppedReplicas } from '../../custody/swap/replica-sets.ts';
 import { deleteTemporary, discardStaged } from '../../custody/swap/staged.ts';
 import { recordOutgoing, swapVolumes, undoSwap } from '../../custody/swap/swap.ts';
 import {
@@ -124,10 +124,12 @@ export async function abortSwap({ context, target, journal }: Run, stays: boolea
     const restored = journal.state.phase === 'committed' && !stays ? await currentOf(context, target) : null;
     const obstacle = restored && (await whyCannotStop(context, podsOf(restored, await podsIn(context, namespace))));
     if (obstacle) context.warn(obstacle);
-    if (stays || obstacle)
+    if (stays || obstacle) {
+      await warnOfStoppedReplicas(context, namespace, nameOf(set));
       return void context.warn(
         `${namespace}/${nameOf(set)} stays on the restored data, since clients may have written to it. The same command resumes the restore. To undo it: ${wayBack}`,
       );
+    }
     const kept = (await setsIn(context, namespace)).find(({ id }) => id === swap.kept);
     if (kept !== undefined) {
       await journal.save({ phase: 'undoing' });

@@ -6,6 +6,7 @@ import { type Context, failedTo, OperationError } from '../../base/context.ts';
 import { ordinalIn } from '../../base/facts/owner.ts';
 import type { MemberFacts, SetDataFacts } from '../../base/member-facts.ts';
 import type { StatefulSet } from '../../base/observed.ts';
+import { reason } from '../../base/reason.ts';
 import { listed } from '../../base/text.ts';
 import { isDisconnected } from '../../members/health.ts';
 import { whyDiverged } from '../../members/lineage.ts';
@@ -177,6 +178,19 @@ export async function startReplicaSets(context: Context, namespace: string, name
 /** Starts the stopped replica sets of a workload on the volumes that they had. */
 export async function returnReplicaSets(context: Context, namespace: string, name: string): Promise<void> {
   for (const { outgoing } of await stoppedReplicas(context, namespace, name)) await useSet(context, outgoing, EMPTY);
+}
+
+/** Names the replica sets that a failed restore leaves stopped. It says nothing if the records cannot be read. */
+export async function warnOfStoppedReplicas(context: Context, namespace: string, name: string): Promise<void> {
+  const stopped = await stoppedReplicas(context, namespace, name).catch(() => []);
+  if (stopped.length === 0) return;
+  context.warn(
+    reason(
+      'ReplicasStayStopped',
+      { sets: stopped.map(({ outgoing }) => `sts/${nameOf(outgoing.workload)}`) },
+      (p) => `the replicas in ${listed(p.sets)} stay stopped until the restore is resumed or undone`,
+    ),
+  );
 }
 
 /** Whether a set has only claims that are younger than the primary's StatefulSet, and so none of the former data. */
