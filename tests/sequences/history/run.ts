@@ -203,6 +203,12 @@ class HistorySequence {
     let outcome = await this.run(step, call);
     const wasKilled = outcome.status === 'killed';
     if (wasKilled) outcome = await this.run({ command: step.command }, call);
+    // A killed backup of the volumes leaves its mover on the claim. The user deletes a mover that the refusal names.
+    const mover = outcome.status === 'refused' && database.object('core/pods', /\S+-mover\b/.exec(outcome.said)?.[0]);
+    if (mover) {
+      await scene.evictHelpers();
+      outcome = await this.run({ command: step.command }, call);
+    }
     // A restore that is killed after its last step has nothing to resume. Its rows are judged like any other's.
     const wasDone = wasKilled && !inPlace && outcome.status === 'refused' && database.serving;
     if (outcome.status !== 'completed' && !wasDone)
