@@ -3,6 +3,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { NAMESPACES } from '../../src/client/resources.ts';
 import { type Cluster, imagesFile, startCluster } from '../rig/cluster.ts';
 import { connect } from '../rig/database.ts';
+import { layoutFlag } from '../rig/harsh.ts';
 import { retry } from '../rig/waiting.ts';
 import { OPERATIONS, type Operation } from './operations.ts';
 import { CHARTS, Release } from './release.ts';
@@ -39,7 +40,8 @@ describe.skipIf(!CHARTS)('chart', () => {
   let cluster: Cluster;
   beforeAll(async () => {
     const entries = Object.values(SUBJECTS).flatMap((subject) => subject.entries?.() ?? []);
-    cluster = await startCluster({ images: imagesFile('charts', entries) });
+    // The volumes are directories. Some hosts cannot grow a mounted loop volume, so `grow` would restart the members.
+    cluster = await startCluster({ images: imagesFile('charts', entries), hasRealDisks: false, flags: [layoutFlag()] });
   });
   afterAll(() => cluster?.remove());
 

@@ -70,7 +70,7 @@ const mongodb: Subject = {
   adapter: adapterOf('mongodb'),
   packages: ['mongodb@6.22.0'],
   noRotation: /probe/i,
-  env: (password) => ({ URL: `mongodb://admin:${encodeURIComponent(password)}@db-mongodb` }),
+  env: (password) => ({ URL: `mongodb://admin:${encodeURIComponent(password)}@db-mongodb`, STANDALONE: 'true' }),
 };
 
 export const SUBJECTS: Readonly<Record<string, Subject>> = {

@@ -24,7 +24,7 @@ export const mongodb: Workload = {
       setting: 'replication.replSetName',
       risk: 'crash',
       isUnsafe: isOneOf(''),
-      fix: 'a standalone server acknowledges before it syncs the journal; run a replica set, or write with j: true',
+      fix: 'a standalone server acknowledges before it syncs the journal; run a replica set, or write with w: 1 and j: true',
     },
     {
       setting: 'defaultWriteConcern.w',

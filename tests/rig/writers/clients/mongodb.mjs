@@ -2,9 +2,11 @@ import { MongoClient } from 'mongodb';
 
 const client = new MongoClient(process.env.URL, { serverSelectionTimeoutMS: 5000, timeoutMS: 15_000 });
 const numbers = async () => (await client.connect()).db('trial').collection('numbers');
+// With `majority`, a standalone server of 8.0 does not wait for its journal, even if the write asks for that.
+const w = process.env.STANDALONE ? 1 : 'majority';
 
 export async function write(n) {
-  await (await numbers()).insertOne({ _id: n }, { writeConcern: { w: 'majority', journal: true } });
+  await (await numbers()).insertOne({ _id: n }, { writeConcern: { w, journal: true } });
 }
 
 export async function readAll() {
