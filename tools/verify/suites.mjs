@@ -16,6 +16,10 @@ const filesIn = (directory) =>
 const upgrades = (pattern) => vitest('backups', 'tests/backups/upgrade.test.ts', `--testNamePattern=${pattern}`);
 const sentinelRotations = (pattern) =>
   vitest('databases', 'tests/databases/rotate-sentinel.test.ts', `--testNamePattern=${pattern}`);
+const topologies = (pattern) => vitest('charts', 'tests/charts/topologies.test.ts', `--testNamePattern=${pattern}`);
+/** Each takes about ten minutes, so they are recorded separately. `charts/topologies` runs those that are not listed. */
+const TOPOLOGIES = `redis-tls redis-cluster zookeeper galera rabbitmq kafka opensearch elasticsearch kafka-zookeeper
+  cassandra`.split(/\s+/);
 const SIDECARS = 'Sentinel (sidecars|rewritten-files) ';
 
 /** What some test files need, or take, beyond the others in their directory. `needs` names variables that only you can set. */
@@ -31,6 +35,7 @@ const SPECIAL = {
   'backups/upgrade-postgresql': { minutes: 45 },
   'charts/harsh': { minutes: 45, needs: ['PERDURE_CHARTS', 'PERDURE_CHART_IMAGES'] },
   'charts/migrate': { minutes: 60, needs: ['PERDURE_CHARTS', 'PERDURE_CHART_IMAGES'] },
+  'charts/topologies': { minutes: 10, command: topologies(`^(?!.*topology (${TOPOLOGIES.join('|')}) )`) },
   'cluster/adoption': { needs: ['PERDURE_CHARTS'] },
   'databases/cassandra-scale': { minutes: 45 },
   'databases/certificates': { minutes: 25 },
@@ -110,6 +115,12 @@ export const SUITES = [
   ),
   ...TROUBLED_IN_BACKUPS.split(/\s+/).map((name) => troubles(name, { PERDURE_DATABASES: name })),
   ...eachFile('charts', { minutes: 90, needs: ['PERDURE_CHARTS'] }),
+  ...TOPOLOGIES.map((name) =>
+    suite(`charts/topologies/${name}`, 15, topologies(`topology ${name} `), {
+      covers: ENGINE,
+      needs: ['PERDURE_CHARTS'],
+    }),
+  ),
   ...eachFile('cluster', { minutes: 30, covers: PRODUCT }, (path) => [
     'tools/cluster/bed.sh',
     'test',
