@@ -12,6 +12,7 @@ import type {
   WriteOptions,
 } from './client.ts';
 import type { ExecRequest, ExecStreams, PodExec, PodLogs } from './exec.ts';
+import { forwardedStream, PORT_FORWARD_PROTOCOLS } from './forwarded-stream.ts';
 import { Deadline, timedOut } from './http-deadline.ts';
 import { EXEC_PROTOCOLS, ExecSession } from './http-exec-session.ts';
 import { deleteBody, execPath, listQuery, PATCH_TYPES, pathOf, queryOf, writeQuery } from './http-paths.ts';
@@ -19,7 +20,7 @@ import { readText } from './http-status.ts';
 import { Busy, type HttpRequest, Transport } from './http-transport.ts';
 import { HttpWatch } from './http-watch.ts';
 import type { Connection } from './kubeconfig.ts';
-import { forwardedStream, PORT_FORWARD_PROTOCOLS, type PortRequest } from './port-forward.ts';
+import type { PortRequest } from './port-forward.ts';
 import { PODS } from './resources.ts';
 
 /**
