@@ -180,10 +180,12 @@ export async function returnReplicaSets(context: Context, namespace: string, nam
   for (const { outgoing } of await stoppedReplicas(context, namespace, name)) await useSet(context, outgoing, EMPTY);
 }
 
-/** Names the replica sets that a failed restore leaves stopped. It says nothing if the records cannot be read. */
+/** Names the replica sets that a failed restore leaves stopped. */
 export async function warnOfStoppedReplicas(context: Context, namespace: string, name: string): Promise<void> {
-  const stopped = await stoppedReplicas(context, namespace, name).catch(() => []);
-  if (stopped.length === 0) return;
+  const stopped = await stoppedReplicas(context, namespace, name).catch(
+    ({ message }: Error) => void context.warn(`any replicas in another StatefulSet may still be stopped (${message})`),
+  );
+  if (!stopped?.length) return;
   context.warn(
     reason(
       'ReplicasStayStopped',

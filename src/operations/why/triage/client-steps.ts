@@ -44,6 +44,9 @@ function pathOf(route: Route, { from }: Prober, world: World): Path | string {
 /** A client that also names a host outside the set may be served there. */
 const mayGoElsewhere = ({ fallbacks }: ClientPod): boolean => fallbacks.includes(undefined);
 
+const worstOf = (steps: readonly ProbeStep[]): readonly ProbeStep[] =>
+  [...steps.filter(({ affects }) => affects === 'all'), ...steps].slice(0, 1);
+
 /** The connections that NetworkPolicies deny to real clients. A member cannot try those. */
 function denials(route: Route, clients: readonly ClientPod[], world: World): readonly ProbeStep[] {
   const { service, port, targetPort, backends } = route;
@@ -55,7 +58,7 @@ function denials(route: Route, clients: readonly ClientPod[], world: World): rea
     const affects = mayGoElsewhere(client) ? 'some' : 'all';
     return [{ ...failed, pod: pod.metadata.name ?? '', message: `${by[0]} denies the connection`, affects }];
   });
-  if (denied.length > 0) return denied.slice(0, 1);
+  if (denied.length > 0) return worstOf(denied);
   const closed = backends.map((backend) => closedBy(backend, targetPort, world));
   if (!closed.every(Boolean)) return [];
   const message = `${closed[0]} admits no client to port ${targetPort}`;
@@ -78,17 +81,18 @@ const closedPorts = ({ service, clusterIP, ports }: Route, clients: readonly Cli
 
 /** The failure of a client that names a Service which does not exist. */
 export const withoutService = (name: string, clients: readonly ClientPod[]): readonly ProbeStep[] =>
-  clients
-    .filter(({ service }) => service === name)
-    .slice(0, 1)
-    .map(({ pod: { metadata }, fallbacks }) => ({
-      step: 'resolve',
-      outcome: 'failed',
-      pod: metadata.name ?? '',
-      target: `Service ${name}`,
-      message: `pod ${metadata.name} names it, but it does not exist`,
-      affects: fallbacks.every((each) => each === name) ? 'all' : 'some',
-    }));
+  worstOf(
+    clients
+      .filter(({ service }) => service === name)
+      .map(({ pod: { metadata }, fallbacks }) => ({
+        step: 'resolve',
+        outcome: 'failed',
+        pod: metadata.name ?? '',
+        target: `Service ${name}`,
+        message: `pod ${metadata.name} names it, but it does not exist`,
+        affects: fallbacks.every((each) => each === name) ? 'all' : 'some',
+      })),
+  );
 
 async function connect(prober: Prober, route: Route, path: Path, plan: ClientPlan): Promise<Result> {
   const once = async (address: Address): Promise<Result> => {
@@ -150,11 +154,11 @@ export async function tryAsClient(prober: Prober, plan: ClientPlan, world: World
     const hasExpired = blamesPassword && plan.hasExpired(login);
     const othersWork = steps.some(({ step, outcome }) => step === 'login' && outcome === 'passed');
     const whose = client === undefined ? '' : ` like pod ${client.pod.metadata.name}`;
-    // A client with several hosts passes over a read-only one.
-    const hasOneHost = client?.fallbacks.length === 0;
+    // A client with several hosts passes over a read-only one, but has nothing better than `from`, which leads if any member does.
+    const hasNoOther = client?.fallbacks.length === 0 || (client && address.host === from.pod.status.podIP);
     const isPartial = client === undefined ? mayBeUnused || othersWork : mayGoElsewhere(client);
     add('login', `${target} as ${login.user || 'the default user'}${whose}`, loginResult(verdict, login, hasExpired), {
-      ...(hasOneHost && verdict.kind === 'served' && verdict.readOnly && { readOnly: verdict.readOnly }),
+      ...(hasNoOther && verdict.kind === 'served' && verdict.readOnly && { readOnly: verdict.readOnly }),
       ...(blamesPassword && !hasExpired && login.secret !== undefined && { secret: login.secret }),
       affects: isPartial ? 'some' : 'all',
     });

@@ -213,6 +213,25 @@ describe('as a client', () => {
     expect(findings.map(({ reason }) => reason)).not.toContain('SessionReadOnly');
   });
 
+  it('reports a read-only session on the leader to a client with several hosts', async () => {
+    const login = () => 'read-only: default_transaction_read_only is on';
+    const services = [{ ...CLIENTS, spec: { ...CLIENTS.spec, clusterIP: 'None' } }];
+    const containers = [{ name: 'app', env: [{ name: 'URL', value: 'postgres://app:pw@web-0.db,web-1.db/shop' }] }];
+    const pods = [{ ...APP, spec: { ...APP.spec, containers } }, pod(0, { status: { podIP: '10.1.0.7' } })];
+    const { findings } = await why({ login, objects: { services, pods } });
+    expect(findings.map(({ reason }) => reason)).toContain('SessionReadOnly');
+  });
+
+  it('puts a denied client without a fallback before one that has one', async () => {
+    const env = ['db,db.example.com', 'db'].map((hosts, n) => ({
+      name: `URL${n}`,
+      value: `postgres://app:pw@${hosts}/shop`,
+    }));
+    const pods = [{ ...APP, spec: { ...APP.spec, containers: [{ name: 'app', env }] } }];
+    const { first } = await why({ objects: { pods, networkPolicies: [denyAll(['Ingress'])] } });
+    expect(first).toMatchObject({ severity: 'blocks', reason: 'ConnectFails' });
+  });
+
   it.each([
     ['web-0.db,web-1.db', 'blocks'],
     ['db,db.example.com', 'warning'],
