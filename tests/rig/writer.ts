@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { PODS } from '../../src/client/resources.ts';
 import type { Database } from './database.ts';
@@ -21,14 +21,15 @@ export interface WriterClient {
 const WRITERS = join(import.meta.dirname, 'writers');
 export const adapterOf = (name: string) => join(WRITERS, 'clients', `${name}.mjs`);
 
+/** Runs under a lock, because tests in other processes may need the same driver. */
+const INSTALL_ONCE =
+  '[ -e package-lock.json ] || { echo {} > package.json && npm install --ignore-scripts --no-audit --no-fund "$@"; }';
+
 /** A tar archive of the writer, the adapter and its driver, which is installed outside the repository. */
 function pack({ adapter, packages }: WriterClient): Buffer {
   const prefix = join(KEPT, `npm-${packages.join('-').replace(/[^\w.]+/g, '-')}`);
   mkdirSync(join(prefix, 'node_modules'), { recursive: true });
-  if (packages.length > 0 && !existsSync(join(prefix, 'package-lock.json'))) {
-    writeFileSync(join(prefix, 'package.json'), '{}');
-    execFileSync('npm', ['install', '--ignore-scripts', '--no-audit', '--no-fund', ...packages], { cwd: prefix });
-  }
+  if (packages.length > 0) execFileSync('flock', ['.', 'sh', '-c', INSTALL_ONCE, 'sh', ...packages], { cwd: prefix });
   const files = [join(prefix, 'node_modules'), join(WRITERS, 'trial-writer.mjs'), adapter];
   const members = files.flatMap((path) => ['-C', dirname(path), basename(path)]);
   return execFileSync('tar', ['-c', '--exclude=*.ts', '--exclude=*.map', ...members], { maxBuffer: 1 << 28 });
