@@ -76,12 +76,14 @@ async function withFile(content: string, use: (file: string) => Promise<Outcome>
 /** Rotates the password, and then back to the one that the witness has. */
 export async function rotateTwice(attempt: Attempt): Promise<Outcome> {
   const command = ['rotate', `sts/${attempt.stage.set}`];
-  const outcome = await change(attempt, ...command);
+  const forward = await change(attempt, ...command);
   const back = () =>
     withFile(PASSWORD, (file) => change({ ...attempt, insists: true }, ...command, '--password-file', file));
-  if (!outcome.held) return back();
+  if (forward.held?.includes('nothing was changed')) return forward;
+  const outcome = forward.held ? forward : await back();
+  if (!outcome.held) return outcome;
   const finish = () => until('a second run reverses the rotation', async () => !(await back()).held);
-  return outcome.held.includes('the rotation is unfinished') ? { ...outcome, acted: true, finish } : outcome;
+  return { ...outcome, acted: true, finish, locksOut: attempt.stage.subject.onePassword };
 }
 
 /** Adds a label to the selector. */

@@ -26,6 +26,8 @@ export interface Outcome {
   readonly acted?: boolean;
   /** Completes a command that the trouble stopped part-way. It runs after the repair. */
   readonly finish?: () => Promise<unknown>;
+  /** The witness may be unable to log in until `finish` has run, so the data is checked only after the repair. */
+  readonly locksOut?: boolean;
 }
 
 /** How long an action may make no progress before it counts as held. */

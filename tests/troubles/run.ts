@@ -158,7 +158,7 @@ export class Run {
         await stage.writable(`while ${member} is down`);
     };
     if (scene.writes === 'accepted') await stage.writer.call('resume', WRITE_INTERVAL_MS);
-    const { stopped, held, acted, unsupported, finish } = await ACTIONS[action](
+    const { stopped, held, acted, unsupported, finish, locksOut } = await ACTIONS[action](
       { stage, insists: row === 'healthy', whileDown },
       scene,
     );
@@ -172,9 +172,11 @@ export class Run {
     // A member can do harm when it returns, but the trouble may keep it from starting.
     if (stopped.length > 0 && !hasShrunk && scene.looksLike !== 'down')
       await succeeds(until('it is back', () => stage.isReady(stopped.at(-1)), 45_000));
-    if (scene.writes === 'accepted' || (scene.writes === 'quiet' && hasChanged))
-      await stage.writable(`after stopping [${stopped}]`);
-    await this.#checkData();
+    if (!locksOut) {
+      if (scene.writes === 'accepted' || (scene.writes === 'quiet' && hasChanged))
+        await stage.writable(`after stopping [${stopped}]`);
+      await this.#checkData();
+    }
     if (hasShrunk && scene.unreadable) {
       await stage.faults.heal();
       await succeeds(Promise.resolve(scene.repair?.()));

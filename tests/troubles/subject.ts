@@ -58,6 +58,8 @@ export interface Subject {
   readonly slow?: boolean;
   /** It has no switchover, so writes stop while the leader restarts. */
   readonly fixedLeader?: boolean;
+  /** A rotation replaces the witness's password at once, because an account has only one. */
+  readonly onePassword?: boolean;
   readonly client: WriterClient;
   /** Runs once the pods are Ready. */
   readonly prepare?: (stage: Stage) => Promise<unknown>;

@@ -42,6 +42,7 @@ export const mongodb: Subject = {
   image: 'mongo:8.0.23',
   install: () => [mongoImage('8.0.23')],
   slow: true,
+  onePassword: true,
   adapt({ kind, data }) {
     if (kind !== 'ConfigMap') return;
     const parameters = [
