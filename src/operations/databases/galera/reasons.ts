@@ -12,6 +12,8 @@ export const galera = reasons({
     `without it ${p.remaining} of ${counted(p.members, 'member')} would be Synced, which is no majority`,
   GaleraLeftOut: (_: None) =>
     'the primary component is no majority, as after a forced bootstrap, so this member may have writes that it lacks. Back up its volume before it rejoins',
+  GaleraPeerDesynced: (p: { member: string }) =>
+    `${p.member} is a donor or desynced, and can block all writes if another member leaves now`,
   GaleraLastCopy: (_: None) => 'no member that stays is Synced',
   GaleraLocalTables: (p: { count: number }) =>
     `it may have the only copy of rows in ${counted(p.count, 'table')}, because Galera replicates only InnoDB tables`,

@@ -63,6 +63,18 @@ it('keeps a donor, a majority and the last copy', () => {
   ]);
 });
 
+it.each([
+  ['Synced', undefined],
+  ['Donor/Desynced', 'GaleraPeerDesynced'],
+])('judges a member that the majority does not need beside one that is %s', (state, reason) => {
+  const pods = ['a', 'b', 'c', 'd', 'e'];
+  const nodes = pods.map((name, at) =>
+    parseNode(name, up(at, { wsrep_cluster_size: 5, wsrep_local_state_comment: name === 'b' ? state : 'Synced' })),
+  );
+  const { e } = galeraReports(nodes, pods, ['e']);
+  expect([e.mayStop.why?.reason, e.mayLeave.why?.reason]).toEqual([reason, reason]);
+});
+
 it('keeps a member with tables that are not replicated, and a member that receives a state transfer', () => {
   const { b, c } = reports([up(0), up(1, { local_tables: 1 }), 'end\tjoining\n']);
   expect([b.mayLeave.why.reason, c.recovering.value]).toEqual(['GaleraLocalTables', true]);

@@ -8,6 +8,7 @@ import type { Node } from './node.ts';
 import { galera } from './reasons.ts';
 
 const isSynced = ({ state }: Node): boolean => state === 'Synced';
+const isDonor = ({ state }: Node): boolean => state.startsWith('Donor');
 const viewOf = ({ history, server }: Node): string => `${history} ${server?.view} ${server?.size}`;
 
 /**
@@ -93,6 +94,10 @@ function verdictsOf(node: Node, component: readonly Node[], pods: number, leavin
   const unsynced = synced.includes(node) ? null : (leftOut ?? galera.GaleraMemberState({ state }));
   const needed =
     members === 1 || others.length > members / 2 ? null : galera.GaleraMajority({ remaining: others.length, members });
+  // A change of membership can return a desynced member to flow control. If a lock has paused its applier, all writes
+  // then wait for that lock.
+  const donor = unsynced === null ? component.find(isDonor) : undefined;
+  const stall = donor === undefined ? null : galera.GaleraPeerDesynced({ member: donor.name });
   const lastCopy = others.some(({ name }) => !leaving.includes(name)) ? null : galera.GaleraLastCopy({});
   const localTables = server?.localTables ? galera.GaleraLocalTables({ count: server.localTables }) : null;
   const ahead = surplusOf(node, component);
@@ -107,10 +112,10 @@ function verdictsOf(node: Node, component: readonly Node[], pods: number, leavin
     healthy: unless(unsynced),
     recovering: unsynced !== null && state.startsWith('Join') ? { value: true, why: unsynced } : { value: false },
     // Stopping a donor would abort the state transfer that it serves.
-    mayStop: state.startsWith('Donor')
+    mayStop: isDonor(node)
       ? unless(unsynced)
-      : { ...unless(needed), ...(needed && { downtimeOnly: synced.length === members }) },
-    mayLeave: unless(unsynced ?? lastCopy ?? localTables),
+      : { ...unless(needed ?? stall), ...(needed && { downtimeOnly: synced.length === members }) },
+    mayLeave: unless(unsynced ?? lastCopy ?? localTables ?? stall),
   };
 }
 
