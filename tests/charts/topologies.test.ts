@@ -65,7 +65,8 @@ describe.skipIf(!CHARTS).each(Object.entries(TOPOLOGIES))('topology %s', (name, 
     saved = topology.restoresEmpty ? [] : await release.writer.call('acknowledged');
     ({ path } = await backUp(release.kube, `sts/${release.set}`, store, '--with-secrets'));
     await release.writer.call('suspend');
-    expect(await restore(release.kube, path, '--test')).toMatchObject({ verified: true });
+    const result = await restore(release.kube, path, '--test');
+    expect(result.verified, JSON.stringify(result, null, 2)).toBe(true);
   });
 
   step('is restored after it is destroyed, and Helm takes it over', async () => {

@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { closeSync, existsSync, mkdirSync, openSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 
@@ -9,10 +9,16 @@ export const KEPT = join(tmpdir(), 'perdure-releases');
 export function provide(name: string, program: string, commands: (prefix: string) => string[][]): string | null {
   const prefix = join(KEPT, name.replace(/[^\w.]+/g, '-'));
   const path = join(prefix, 'bin', program);
-  if (!existsSync(path)) {
-    const cwd = `${prefix}.work`;
-    mkdirSync(cwd, { recursive: true });
-    for (const [command, ...args] of commands(prefix)) spawnSync(command, args, { cwd, stdio: 'ignore' });
+  const cwd = `${prefix}.work`;
+  mkdirSync(cwd, { recursive: true });
+  // Tests in other processes may be installing the same release, and two installations would corrupt each other.
+  const lock = openSync(cwd, 'r');
+  spawnSync('flock', ['0'], { stdio: [lock, 'ignore', 'ignore'] });
+  try {
+    if (!existsSync(path))
+      for (const [command, ...args] of commands(prefix)) spawnSync(command, args, { cwd, stdio: 'ignore' });
+  } finally {
+    closeSync(lock);
   }
   return existsSync(path) ? path : null;
 }
