@@ -4,6 +4,7 @@ import { rotate } from '../../src/operations/index.ts';
 import { startCli } from '../rig/cli.ts';
 import { type Cluster, imagesFile, kubectl, startCluster } from '../rig/cluster.ts';
 import { connect } from '../rig/database.ts';
+import { retry } from '../rig/waiting.ts';
 import { PASSWORD } from '../troubles/databases/common.ts';
 import { mongodb } from '../troubles/databases/mongodb.ts';
 import { mariadb, mysql } from '../troubles/databases/mysql.ts';
@@ -37,7 +38,10 @@ const strictPostgresql = {
   async prepare(stage: Stage) {
     await postgresql.prepare(stage);
     const script = `sed -i '1i local all postgres md5' "$PGDATA/pg_hba.conf"; psql -U witness postgres -c 'select pg_reload_conf()'`;
-    for (const pod of stage.members) await stage.exec(pod, ['sh', '-c', script]);
+    for (const pod of stage.members) {
+      await retry(`${pod} has the witness's role`, () => stage.exec(pod, ['psql', '-U', 'witness', '-l']));
+      await stage.exec(pod, ['sh', '-c', script]);
+    }
   },
 };
 
