@@ -50,6 +50,7 @@ const SEARCH = {
       'extraVolumeMounts[0].mountPath': '/snapshots',
       'extraEnvs[0].name': 'path.repo',
       'extraEnvs[0].value': '/snapshots',
+      'podAnnotations.backup\\.velero\\.io/backup-volumes-excludes': 'snapshots',
     },
   },
 };
