@@ -95,7 +95,7 @@ const OWN_PROCESS = [
   'src/operations/{backup/restore/check-members,backup/restore/safety-copy,protect/undo}.test.ts',
   'src/cli/**/*.test.ts',
   'src/store/backends/leave.test.ts',
-  'tests/{packaging/assemble-image,promise/command-line}.test.ts',
+  'tests/{operations/migrate,packaging/assemble-image,promise/command-line}.test.ts',
 ];
 const NOT_UNIT = [...SLOW, `tests/{${Object.keys(REAL)}}/**`, '**/node_modules/**'];
 
