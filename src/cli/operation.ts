@@ -2,6 +2,7 @@ import type { Command } from 'commander';
 import { systemClock } from '../base/clock.ts';
 import type { OperationContext } from '../operations/base/context.ts';
 import { shellQuote } from '../operations/base/text.ts';
+import { isHarm } from '../operations/base/warning.ts';
 import { isDataDirNamed } from './common.ts';
 import { withHeartbeat } from './heartbeat.ts';
 import { printable, UserError } from './output.ts';
@@ -9,6 +10,8 @@ import { ProgressDisplay } from './progress-display.ts';
 import { type ReachOptions, reach } from './reach.ts';
 
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
+/** The exit status of a command that has finished, but has found a harm. */
+const HARMED = 2;
 
 /** Connects to the cluster selected by `options`, and runs an operation there while showing its progress. */
 export async function operate<T>(
@@ -45,8 +48,12 @@ export async function withProgress<T>(
     cancelled.abort(new UserError('interrupted'));
   };
   for (const signal of SIGNALS) process.on(signal, cancel);
+  const onProgress = withHeartbeat((progress) => {
+    if (progress.kind === 'warning' && isHarm(progress.category)) process.exitCode ||= HARMED;
+    display.show(progress);
+  });
   try {
-    return await run({ signal: cancelled.signal, onProgress: withHeartbeat(display.show) }, () => display.end());
+    return await run({ signal: cancelled.signal, onProgress }, () => display.end());
   } catch (error) {
     display.fail();
     throw error;

@@ -48,6 +48,7 @@ export class ProgressDisplay {
       this.#isNamed = false;
       this.#draw(isMinor);
     } else if (progress.kind === 'warning') this.#line(`! ${progress.message}`);
+    else if (progress.kind === 'note') this.#line(`  ${progress.message}`);
     else if (progress.kind === 'waiting' && this.#step === undefined) this.#line(progress.reason);
     else this.#latest = progress;
     if (progress.kind === 'step' || progress.kind === 'waiting') this.#transferBegan = this.#clock.monotonic();

@@ -3,6 +3,7 @@ import { type Random, systemRandom } from '../../base/random.ts';
 import type { Client } from '../../client/client.ts';
 import type { PodExec, PodLogs } from '../../client/exec.ts';
 import type { Reason } from './reason.ts';
+import type { HarmKind, WarningKind } from './warning.ts';
 
 /** What an operation reports while it runs. */
 export type Progress =
@@ -12,8 +13,15 @@ export type Progress =
   | { readonly kind: 'bytes'; readonly bytes: number; readonly totalBytes?: number }
   /** What the current step is waiting for. */
   | { readonly kind: 'waiting'; readonly reason: string }
+  /** A fact about the run that asks nothing of the reader. */
+  | { readonly kind: 'note'; readonly message: string }
   /** `reason` is a stable code. Only warnings about the fate of data have one. */
-  | { readonly kind: 'warning'; readonly message: string; readonly reason?: string };
+  | {
+      readonly kind: 'warning';
+      readonly category?: WarningKind | HarmKind;
+      readonly message: string;
+      readonly reason?: string;
+    };
 
 /** An operation has passed its last check, and still holds these journals. */
 export interface Completion {
@@ -90,8 +98,10 @@ export interface Context extends TransferOptions {
   readonly signal: AbortSignal;
   /** The caller's own signal. Clean-up goes on after it, but waits only for what is quick. */
   readonly interrupt?: AbortSignal | undefined;
-  /** Every message that has been passed to `warn`. */
+  /** Every message that has been passed to `warn` or `harm`. */
   readonly warnings: readonly string[];
+  /** Every message that has been passed to `harm`. */
+  readonly harms: readonly string[];
   /** The IDs of the risks that the user has accepted for this call (custody/risks.ts). */
   readonly accepted?: readonly string[];
   /** Whether this call may add an ephemeral container to a member that has no shell (members/lent-shell). */
@@ -103,15 +113,36 @@ export interface Context extends TransferOptions {
   /** Whether this call holds its operation's lock (custody/journal.ts). */
   holdsLock?(): boolean;
   report(progress: Progress): void;
+  /** Reports a fact that asks nothing of the reader. */
+  note(message: string): void;
+  warn(kind: WarningKind, warning: string | Reason): void;
+  /** UNCONVERTED */
   warn(warning: string | Reason): void;
+  /** Reports a harm that could not be known before something had changed. The command then exits with 2. */
+  harm(kind: HarmKind, harm: string | Reason): void;
 }
+
+/** The parts of a context through which code talks to the user. */
+export type Messages = Pick<Context, 'note' | 'warn' | 'harm'>;
+
+/** Spread this over a context whose work is only a trial, so that it tells the user nothing. */
+export const SILENT: Messages = { note() {}, warn() {}, harm() {} };
 
 export function contextOf(
   { client, clock, random, signal, onProgress, job }: OperationContext,
   { transfer, moverImage }: TransferOptions = {},
 ): Context {
   const warnings: string[] = [];
+  const harms: string[] = [];
+  const notes = new Set<string>();
   const report = onProgress ?? ((): void => {});
+  const tell = (category: WarningKind | HarmKind | undefined, text: string | Reason, lists: string[][]): void => {
+    const { message, reason } = typeof text === 'string' ? { message: text, reason: undefined } : text;
+    const lacking = lists.filter((list) => !list.includes(message));
+    if (lacking.length === 0) return;
+    for (const list of lacking) list.push(message);
+    report({ kind: 'warning', ...(category && { category }), message, ...(reason && { reason }) });
+  };
   return {
     client,
     clock: clock ?? foregroundClock,
@@ -124,13 +155,15 @@ export function contextOf(
     hanging: new Set(),
     job,
     warnings,
+    harms,
     report,
-    warn(warning) {
-      const { message, reason } = typeof warning === 'string' ? { message: warning, reason: undefined } : warning;
-      if (warnings.includes(message)) return;
-      warnings.push(message);
-      report({ kind: 'warning', message, ...(reason && { reason }) });
+    note(message) {
+      if (!notes.has(message)) report({ kind: 'note', message });
+      notes.add(message);
     },
+    warn: (kind: string | Reason, warning?: string | Reason) =>
+      warning === undefined ? tell(undefined, kind, [warnings]) : tell(kind as WarningKind, warning, [warnings]),
+    harm: (kind, harm) => tell(kind, harm, [warnings, harms]),
   };
 }
 

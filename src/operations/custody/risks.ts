@@ -106,6 +106,26 @@ export const RISKS = {
     harm: 'A prerequisite that Perdure cannot check may be unmet, so the upgrade may stop halfway. Check it yourself first.',
     commands: '`upgrade`, `migrate`',
   },
+  'own-credentials': {
+    harm: "Your own store credentials are copied into a Secret, where all who can read the namespace's Secrets get them.",
+    commands: '`restore --protect`',
+  },
+  'open-network': {
+    harm: 'A restored database is reachable by clients that could not reach its source, or can connect to what its source uses.',
+    commands: '`restore`',
+  },
+  'other-data': {
+    harm: 'A restore may give you older, fewer or other data than you asked for.',
+    commands: '`restore`',
+  },
+  'partial-backup': {
+    harm: 'A backup lacks some of the data, such as the messages of a running RabbitMQ.',
+    commands: '`backup`, `protect`',
+  },
+  'changed-settings': {
+    harm: 'The new server has other settings that change the results of queries, such as the time zone.',
+    commands: '`migrate`',
+  },
 } as const satisfies Readonly<Record<string, Risk>>;
 
 export type RiskId = keyof typeof RISKS;
@@ -126,6 +146,16 @@ export function accepts(options: Options, id: RiskId): boolean {
 
 /** The words that tell the user how to accept a risk, such as `--accept downtime`. */
 export const flagFor = (id: RiskId): string => `--accept ${id}`;
+
+/**
+ * Stops the operation at a harm that it foresees and cannot prevent. Call it before anything has changed.
+ * @param harm what would happen, as a sentence without its full stop
+ * @throws OperationError unless the user has accepted the risk
+ */
+export function refuseUnlessAccepted(context: Pick<Context, 'accepted' | 'warn'>, id: RiskId, harm: string): void {
+  if (!context.accepted?.includes(id)) throw new OperationError(`${harm}. To go on anyway, pass ${flagFor(id)}`);
+  context.warn('accepted', harm);
+}
 
 /** The flag that accepted a risk before `--accept` existed, such as `--allow-downtime`. */
 export function olderFlagFor(id: RiskId): string | undefined {
