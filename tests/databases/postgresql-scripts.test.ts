@@ -97,6 +97,27 @@ describe.skipIf(!existsSync(PROGRAM))('PostgreSQL', () => {
     expect(amcheck()).toMatch(/^detail\t.*\n$/);
   });
 
+  it('counts a table with a huge value without reading that value', () => {
+    server.ask(`create table small as select 'a' t, '{"a": 1}'::jsonb j;
+      create table files as select convert_to(repeat('0123456789', 1000000), 'UTF8') body;
+      create table documents as select to_jsonb(repeat('0123456789', 1000000)) body`);
+    onTestFinished(() => void server.ask('drop table small, files, documents'));
+    // Reading either value would now fail.
+    for (const toast of server
+      .ask("select reltoastrelid::regclass from pg_class where relname in ('files', 'documents')")
+      .trim()
+      .split('\n'))
+      server.ask(`update pg_class set relkind = 'r' where oid = '${toast}'::regclass; delete from ${toast};
+        update pg_class set relkind = 't' where oid = '${toast}'::regclass`);
+    expect(() => server.ask('select md5(body) from files')).toThrow('for toast value');
+    const counted = (table: string) => server.count().find(({ name }) => name.endsWith(`.${table}`));
+    expect(counted('small')).toMatchObject({ count: 1, checksum: expect.any(String) });
+    for (const table of ['files', 'documents']) {
+      expect(counted(table)).toMatchObject({ count: 1 });
+      expect(counted(table).checksum).toBeUndefined();
+    }
+  });
+
   it('finds a damaged page that the server is told to read past', () => {
     server.ask('create table torn (n int); alter database postgres set zero_damaged_pages = on');
     onTestFinished(() => void server.ask('drop table torn; alter database postgres reset zero_damaged_pages'));

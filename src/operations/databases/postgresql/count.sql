@@ -13,16 +13,21 @@ select format('select coalesce(array_agg(c.oid), ''{}'') as tables from pg_class
   and %s and %s and %s', format(:'old', 'c'), format(:'old', 'n'), format(:'old', 'd')) as listing \gset
 :listing \gset
 -- The checksum hashes the text form of the rows that are older than :before. It is omitted if a catalog change, such as
--- a renamed enum value, may have changed that text.
+-- a renamed enum value, may have changed that text. It is also omitted for a table with a row that may exceed 4 MiB,
+-- because the server needs several times a row's size to make that text. Such a row is never read.
 set timezone = 'UTC'; set datestyle = 'ISO'; set intervalstyle = 'postgres'; set extra_float_digits = 3; set bytea_output = 'hex'; set lc_monetary = 'C';
 select array(select typrelid from pg_type, unnest(array[oid, typarray]) used where :'checksums' = 'true' and typrelid <> 0
   and used in (select refobjid from pg_depend where deptype = 'n')) as composites \gset
 select case :'checksums' when 'true' then format('case when not exists (select from pg_enum e where not %s) and not exists (
     select from pg_attribute a left join pg_type y on y.oid = atttypid
-    where attrelid = any (%%s::oid operator(pg_catalog.||) %L::oid[])
+    where attrelid = any (%%1$s::oid operator(pg_catalog.||) %L::oid[])
     and (not %s or typname ~ ''^_?(reg|aclitem)''::text and %L not in ('''', txid_current_snapshot()::text)))
-  then coalesce(sum(hashtextextended(row(t.*)::text collate "C", 0::bigint)) filter (where %s), 0) end',
+    and bool_and(%%2$s) is not false
+  then coalesce(sum(hashtextextended(row(t.*)::text collate "C", 0::bigint)) filter (where %%2$s and %s), 0) end',
   format(:'old', 'e'), :'composites', format(:'old', 'a'), :'before', format(:'old', 't')) else 'null' end as checksum \gset
+-- Only strings tell their size without being read. Other values are taken to be compressed as much as is possible.
+select case when current_setting('server_version_num')::int < 140000 then '90'
+  else 'case pg_column_compression(t.%1$I) when ''pglz'' then 90 when ''lz4'' then 255 else 1 end' end as ratio \gset
 -- Each table is first listed as unread, and a later row replaces that. A table with index expressions gets a second
 -- attempt with the search path of schemas.sql. That path cannot come first, because it changes the text of reg* values.
 set perdure.counted = '';
@@ -35,7 +40,11 @@ from unnest(:'tables'::regclass[]) relation join pg_class c on c.oid = relation,
   regexp_replace(format('%I.%s', current_database(), relation), '[[:cntrl:]]', '?', 'g') name,
   -- A failover manager's tables change in a restored server, even without clients.
   lateral (select relation::text = any (:'managed'::text[]) as managed) m,
+  lateral (select coalesce(string_agg(format(case when atttypid = any ('{text,varchar,bpchar,bytea}'::regtype[])
+      then 'coalesce(octet_length(t.%1$I)::bigint, 0)' else 'coalesce(pg_column_size(t.%1$I)::bigint * ' || :'ratio' || ', 0)' end, attname), ' + '), '0')
+      || ' <= 4194304' as small
+    from pg_attribute where attrelid = relation and attnum > 0 and attlen = -1 and not attisdropped) s,
   format('select %L, count(*), count(*) filter (where %s), case txid_current_snapshot()::text when %L then ''exact'' end, %s from only %s t',
     name, format(:'old', 't'),
     case when not managed then :'before' end,
-    case when managed then 'null' else format(:'checksum', relation::oid) end, relation) counting \gexec
+    case when managed then 'null' else format(:'checksum', relation::oid, small) end, relation) counting \gexec
