@@ -60,6 +60,10 @@ export const cluster = reasons({
     `${p.member} lacks the ACL users ${p.users.join(', ')}, so their clients would lose the slots that move to it. Create them`,
   UsersUnknown: (p: { member: string; error: string }) =>
     `the ACL users of ${p.member} are unknown: ${p.error}. Grant +acl|users to the user that Perdure logs in as`,
+  SavingMovedKeys: () => 'waiting until the moved keys are on the disks of their new master and its replicas',
+  PuttingKeysBack: () => 'the target of a move has restarted or failed over, so any keys that it lacks are put back',
+  MovedKeysOutdated: (p: { member: string; path: string }) =>
+    `the target of a move may lack keys, and their copy on ${p.member} is more than an hour old. To put them back, run "touch ${p.path}/target" there. To go on without them, delete that directory`,
   FillingShards: (p: { slots: number }) => `${p.slots} slots are still to be moved to the new shards`,
   StillKnown: (p: { by: string }) => `${p.by} still lists it in CLUSTER NODES`,
   RejoiningCluster: () => 'waiting for it to rejoin the cluster',

@@ -13,7 +13,7 @@ type Reshard = Extract<Move, { readonly kind: 'reshard' }>;
 const HEADROOM = 1.25;
 
 /** `--cluster reshard` takes the lowest slots of its source. */
-const firstSlots = ({ ranges }: Pick<Node, 'ranges'>, count: number): readonly number[] =>
+export const firstSlots = ({ ranges }: Pick<Node, 'ranges'>, count: number): readonly number[] =>
   ranges
     .map((range) => range.split('-').map(Number))
     .flatMap(([from = 0, to = from]) => Array.from({ length: to - from + 1 }, (_, index) => from + index))

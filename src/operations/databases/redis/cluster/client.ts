@@ -13,6 +13,8 @@ import { SERVICE } from '../service.ts';
 import STORAGE from '../storage.sh?raw' with { type: 'text' };
 import WRITES from '../writes.sh?raw' with { type: 'text' };
 import COMMANDS from './commands.sh?raw' with { type: 'text' };
+import FIND_COPY from './find-copy.sh?raw' with { type: 'text' };
+import MOVING_KEYS from './moving-keys.sh?raw' with { type: 'text' };
 import { type Node, nodeOf } from './nodes.ts';
 import { type Cluster, lagOf } from './verdicts.ts';
 import WEIGH from './weigh.sh?raw' with { type: 'text' };
@@ -25,6 +27,11 @@ const BATCH_TIMEOUT_MS = 120_000;
 const peerOf = ({ members }: Session, { name }: Node) => members.find((member) => member.name === name)!;
 export const run = (session: Session, node: Node, ...words: readonly string[]): Promise<string> =>
   session.exec(peerOf(session, node), shell([...LOGIN, COMMANDS], ...words), { timeoutMs: BATCH_TIMEOUT_MS });
+
+export const movingKeys = (session: Session, node: Node, ...words: readonly string[]): Promise<string> =>
+  session.exec(peerOf(session, node), shell([...LOGIN, FIND_COPY, MOVING_KEYS], ...words), {
+    timeoutMs: BATCH_TIMEOUT_MS,
+  });
 
 export const weigh = (session: Session, node: Node, ...words: readonly (string | number)[]): Promise<string> =>
   session.exec(peerOf(session, node), shell([...LOGIN, WEIGH], ...words.map(String)), { timeoutMs: BATCH_TIMEOUT_MS });
@@ -58,7 +65,10 @@ export async function survey(session: Session): Promise<Cluster & { readonly oth
   const found = new Map<string, Node>();
   const query = (members: Session['members']) =>
     askEach(members, async (member) => {
-      const text = await session.exec(member, shell([...LOGIN, OBSERVE, CONVENTIONS, STORAGE, WRITES, SERVICE]));
+      const text = await session.exec(
+        member,
+        shell([...LOGIN, OBSERVE, CONVENTIONS, STORAGE, WRITES, SERVICE, FIND_COPY]),
+      );
       const [node, info] = [nodeOf(member, text), infoOf(text)];
       if (node !== null) found.set(member.name, node);
       if (modeIn(info) === 'standalone') return { profile: 'redis' };

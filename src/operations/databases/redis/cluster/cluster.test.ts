@@ -5,6 +5,7 @@ import MASTER from '../testing/valkey-9-master.txt?raw' with { type: 'text' };
 import REPLICA from '../testing/valkey-9-replica.txt?raw' with { type: 'text' };
 import COMMANDS from './commands.sh?raw' with { type: 'text' };
 import { counts, nextToBalance, nextToJoin } from './grow.ts';
+import { areReplicated, nextToSettle } from './moving-keys.ts';
 import { type Node, nodeOf } from './nodes.ts';
 import { layoutOf, type Move, nextToLeave, nextToReturn } from './plan.ts';
 import { redisCluster } from './profile.ts';
@@ -60,7 +61,7 @@ it("reshards through the pod's address, which the other members use as the targe
   }));
   let sent = '';
   const exec = async ({ name }, [, , , ...args]) => {
-    if (args.length > 0)
+    if (args[1] === 'reshard')
       sent = spawnSync('sh', ['-c', `port=6379; cli() { echo "$@"; false; }\n${COMMANDS}`, ...args]).stderr.toString();
     const lines = ranges.map(
       (slots, n) => `${`${n}`.repeat(40)} :1@2 ${`${n}` === name ? 'myself,' : ''}master - 0 0 1 connected ${slots}`,
@@ -69,6 +70,48 @@ it("reshards through the pod's address, which the other members use as the targe
   };
   await redisCluster.driver.actions.drain({ members, exec, maxLag: 0 }, { member: '3', state: '{}' });
   expect(sent).toMatch(/^--cluster reshard 10.0.0.0:6379 --cluster-from 3+ /);
+});
+
+describe('the copy of the keys that are moving', () => {
+  const movingKeys = { targetId: 'id3', runId: 'first', ageSeconds: 5, path: '/data/perdure-moving-keys' };
+  const next = (changes: Record<number, Partial<Node>>, layout = FOUR) =>
+    nextToSettle(clusterOf(layout, 8, { 0: { movingKeys }, 3: { runId: 'first' }, ...changes }).nodes);
+
+  it('is read from the survey', () => {
+    const text = `${MASTER}moving_keys:id3 first 5 /data/perdure-moving-keys\n`;
+    expect(nodeOf(peer('db-0'), text).movingKeys).toEqual(movingKeys);
+    expect(nextToSettle(clusterOf(FOUR).nodes)).toBeUndefined();
+  });
+
+  it('is not put back if the target has run all the time', () => {
+    expect(next({})).toMatchObject({ kind: 'settle', shards: [{ name: 'db-3' }] });
+    expect(next({})).not.toHaveProperty('putBackBefore');
+  });
+
+  it('is put back after a restart or failover of the target, up to the slot that was moving', () => {
+    expect(next({ 3: { runId: 'other' } })).toMatchObject({ kind: 'settle', putBackBefore: '1' });
+    expect(next({}, [4096, 4096, 4096, '>7', '>0', '>1', '>2', 4096])).toMatchObject({ putBackBefore: '1' });
+  });
+
+  it('waits for open slots to be closed, and for a person if it is old', () => {
+    expect(summary(next({ 3: { runId: 'other', open: [0] } }))).toBe('fix SlotsMigrating');
+    const old = { 0: { movingKeys: { ...movingKeys, ageSeconds: 4000 } }, 3: { runId: 'other' } };
+    expect(summary(next(old))).toBe('blocked MovedKeysOutdated');
+  });
+
+  it.for([
+    [true, {}],
+    [false, { 7: { offset: recorded.offset - 1 } }],
+    [false, { 7: { linkUp: false } }],
+    [false, { 3: { runId: 'other' } }],
+  ] as const)('may go (%s) with %j', ([mayGo, changes]) => {
+    expect(areReplicated([clusterOf(FOUR).nodes[3]], clusterOf(FOUR, 8, changes).nodes)).toBe(mayGo);
+  });
+
+  it('stays while a replica of the target is silent', () => {
+    const cluster = clusterOf(FOUR);
+    expect(areReplicated([cluster.nodes[3]], without('db-7', cluster).nodes)).toBe(false);
+  });
 });
 
 it('lets an emptied master leave a cluster without replicas', () => {

@@ -1,6 +1,6 @@
 # shellcheck shell=sh disable=SC2154
-# Changes the cluster. The arguments are "failover", "reshard|fix POD-ADDRESS OPTION...", "functions POD-ADDRESS", or a
-# Redis command to run as it is.
+# Changes the cluster. The arguments are "failover", "idle", "reshard|fix POD-ADDRESS OPTION...", "functions POD-ADDRESS",
+# or a Redis command to run as it is.
 ok() { reply=$(cli "$@" 2>&1); case $reply in OK*) ;; *) echo "$1 $2: $reply" >&2; exit 1 ;; esac; }
 
 case $1 in
@@ -9,13 +9,14 @@ case $1 in
     # Wait up to 6 s for the promotion, because Redis abandons a manual failover after 5 s.
     for _ in 1 2 3 4 5 6; do sleep 1; case $(cli ROLE) in master*) exit 0 ;; esac; done
     echo 'CLUSTER FAILOVER timed out' >&2; exit 1 ;;
-  reshard | fix)
+  idle | reshard | fix)
     # Refuse to run while an earlier batch of slot moves is in progress. A batch can outlive its exec request.
     for process in /proc/[0-9]*; do
       if { read -r name <"$process/comm"; } 2>/dev/null && [ "$name" = "$client" ] && grep -qs -e --cluster "$process/cmdline"; then
         echo "another $client --cluster command is still running" >&2; exit 1
       fi
     done
+    [ "$1" != idle ] || exit 0
     # The client passes this address to other members as the target of MIGRATE, so it must not be the loopback address.
     command=$1 address=$2; shift 2
     # `--cluster fix` asks for confirmation before it assigns slots that have no owner. Leave stdin empty, so that it

@@ -24,6 +24,15 @@ interface Entry {
   readonly open: readonly number[];
 }
 
+/** The copy that a master keeps of the keys that are leaving it. */
+interface MovingKeys {
+  readonly targetId: string;
+  /** The target's `runId` when the copy was made. */
+  readonly runId: string;
+  readonly ageSeconds: number;
+  readonly path: string;
+}
+
 /** A member that responds. */
 export interface Node extends Entry, Pick<Peer, 'name' | 'leaving' | 'outdated'> {
   readonly view: readonly Entry[];
@@ -57,6 +66,7 @@ export interface Node extends Entry, Pick<Peer, 'name' | 'leaving' | 'outdated'>
   readonly dataBytes: number;
   /** The bytes left until maxmemory is reached; Infinity if there is no limit. */
   readonly freeBytes: number;
+  readonly movingKeys?: MovingKeys | undefined;
 }
 
 function entryOf(line: string): Entry {
@@ -74,6 +84,11 @@ function entryOf(line: string): Entry {
     slots: sizes.reduce((sum, size) => sum + size, 0),
     open: rest.filter((word) => word.startsWith('[')).map((word) => Number.parseInt(word.slice(1), 10)),
   };
+}
+
+function movingKeysIn(text: string): MovingKeys | undefined {
+  const [, targetId, runId = '', age, path = ''] = /^moving_keys:(\S+) (\S+) (-?\d+) (.*)/m.exec(text) ?? [];
+  return targetId === undefined ? undefined : { targetId, runId, ageSeconds: Number(age), path };
 }
 
 function isOnClaim(directory: string | undefined, { container, pod }: Peer): boolean {
@@ -114,6 +129,7 @@ export function nodeOf(peer: Peer, text: string): Node | null {
     libraries: number('number_of_libraries'),
     dataBytes: number('used_memory_dataset'),
     freeBytes: number('maxmemory') === 0 ? Number.POSITIVE_INFINITY : number('maxmemory') - number('used_memory'),
+    movingKeys: movingKeysIn(text),
   };
 }
 

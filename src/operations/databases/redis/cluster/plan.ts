@@ -10,6 +10,15 @@ export type Move = { readonly why: Reason; readonly remaining?: number } & (
   | { readonly kind: 'replicate'; readonly replica: Node; readonly master: Node }
   | { readonly kind: 'reshard'; readonly from: Node; readonly to: Node; readonly slots: number }
   | { readonly kind: 'functions'; readonly from: Node; readonly to: Node }
+  | {
+      readonly kind: 'settle';
+      /** The member that keeps a copy of moved keys. */
+      readonly holder: Node;
+      /** The masters whose shards must have the keys on disk. */
+      readonly shards: readonly Node[];
+      /** Present if keys may be missing: the first slot that the move has not touched. */
+      readonly putBackBefore?: string;
+    }
   | { readonly kind: 'meet'; readonly by: Node; readonly node: Node }
 );
 

@@ -12,6 +12,7 @@ import { whyDiscarded, whyUnreadable } from '../template.ts';
 import { checkedBatch } from './batch.ts';
 import { addressOf, run, survey } from './client.ts';
 import { counts, interruptedMove, nextToBalance, nextToJoin } from './grow.ts';
+import { keepKeys, nextToSettle, settle } from './moving-keys.ts';
 import { isAlone, isFailing, knows, masterOf, type Node } from './nodes.ts';
 import { type Layout, layoutOf, type Move, nextToLeave, nextToReturn } from './plan.ts';
 import {
@@ -58,8 +59,9 @@ async function observe(session: Session): Promise<Record<string, Report>> {
     const node = cluster.nodes.find((each) => each.name === name);
     const report = node === undefined ? cluster.others[name] : reportOf(node, cluster);
     if (!leaving) return [name, report];
-    const move = nextToLeave(name, cluster);
-    return [name, { ...report, mayLeave: unless(move?.why), ...(move?.kind === 'fix' && { interrupted: true }) }];
+    const move = nextToSettle(cluster.nodes) ?? nextToLeave(name, cluster);
+    const interrupted = move?.kind === 'fix' || move?.kind === 'settle';
+    return [name, { ...report, mayLeave: unless(move?.why), ...(interrupted && { interrupted }) }];
   });
   return Object.fromEntries(reports);
 }
@@ -75,7 +77,14 @@ async function perform(session: Session, { nodes }: Cluster, planned: Move | und
   else if (move.kind === 'fix') await run(session, manager, 'fix', addressOf(session, manager));
   else if (move.kind === 'reshard') {
     const options = ['--cluster-from', move.from.id, '--cluster-to', move.to.id, '--cluster-slots', `${move.slots}`];
+    await run(session, manager, 'idle');
+    await keepKeys(session, move.from, move.to, move.slots);
     await run(session, manager, 'reshard', addressOf(session, manager), ...options, '--cluster-yes');
+    const after = nextToSettle((await survey(session)).nodes);
+    if (after?.kind === 'settle') await settle(session, after);
+  } else if (move.kind === 'settle') {
+    await run(session, manager, 'idle');
+    await settle(session, move);
   } else if (move.kind === 'meet') {
     const address = addressOf(session, move.node);
     await run(session, move.by, 'CLUSTER', 'MEET', address, `${move.node.port}`, `${move.node.busPort}`);
@@ -83,6 +92,10 @@ async function perform(session: Session, { nodes }: Cluster, planned: Move | und
   const { why: reason, remaining } = move;
   return { done: false, why: reason, blocked: move.kind === 'blocked', ...(remaining !== undefined && { remaining }) };
 }
+
+/** Performs a step that may move slots, unless the keys of the last batch are not safe yet. */
+const performMove = (session: Session, cluster: Cluster, planned: Move | undefined): Promise<Step> =>
+  perform(session, cluster, nextToSettle(cluster.nodes) ?? planned);
 
 const beforeStop: Action = async (session, { member }) => {
   const cluster = await survey(session);
@@ -104,14 +117,14 @@ const beforeStop: Action = async (session, { member }) => {
 const drain: Action = async (session, { member, state }) => {
   const cluster = await survey(session);
   const move = nextToLeave(member, cluster);
-  if (state !== undefined || move === undefined) return perform(session, cluster, move);
+  if (state !== undefined || move === undefined) return performMove(session, cluster, move);
   return { done: false, why: move.why, state: JSON.stringify(layoutOf(member, cluster.nodes)) };
 };
 
 const cancelDrain: Action = async (session, { member, state }) => {
   const cluster = await survey(session);
   const layout = state === undefined ? undefined : (JSON.parse(state) as Layout);
-  const step = await perform(session, cluster, nextToReturn(member, layout, cluster));
+  const step = await performMove(session, cluster, nextToReturn(member, layout, cluster));
   // A slot that no longer fits can stay where it is.
   return step.why?.reason === 'SlotTooLarge' ? { done: true } : step;
 };
@@ -157,7 +170,7 @@ const scaleUp: ScaleUpDriver = {
     // Without its role, a shard would seem to lack a replica.
     const missing = session.absent[0] ?? silent?.name;
     if (missing !== undefined) throw new Error(`${missing} does not respond`);
-    return perform(session, cluster, nextToBalance(newMembers, cluster, bytesPerSecond * intervalSeconds));
+    return performMove(session, cluster, nextToBalance(newMembers, cluster, bytesPerSecond * intervalSeconds));
   },
   async cancelRebalance(session, { newMembers }) {
     const cluster = await survey(session);
@@ -165,7 +178,7 @@ const scaleUp: ScaleUpDriver = {
     const move = interruptedMove([...newMembers, ...leaving], cluster);
     const unserved = whyNotServed(cluster.nodes);
     if (move?.kind !== 'fix' && unserved !== undefined) return { done: false, why: unserved };
-    return perform(session, cluster, move?.kind === 'fix' ? move : undefined);
+    return performMove(session, cluster, move?.kind === 'fix' ? move : undefined);
   },
 };
 

@@ -1,0 +1,63 @@
+# shellcheck shell=sh disable=SC2154
+# Keeps a copy of the keys that are about to leave this master. MIGRATE deletes a key as soon as the target has it in
+# memory, so the copy is the only durable one until the target has synced.
+#   keep "TARGET-ID RUN-ID" SLOT...  writes the copy
+#   put-back SLOT                    creates each key of the slots before SLOT that its present master lacks
+#   persist                          returns once this member's data is on its disk
+#   discard                          deletes the copy
+fail() { echo "$1" >&2; exit 1; }
+flush() { sync -f "$directory" 2>/dev/null || sync; }
+fact() { cli INFO persistence | tr -d '\r' | sed -n "s/^$1://p"; }
+until_fact() { until [ "$(fact "$1")" = "$2" ]; do cli PING >/dev/null || exit; sleep 0.2 2>/dev/null || sleep 1; done; }
+
+# Returns the arguments of RESTORE. The client needs several times a value's size, in the server's container.
+entry="if (redis.call('memory', 'usage', KEYS[1]) or 0) > 104857600 then return redis.error_reply('ERR a key has more than 100 MiB') end \
+local value, left, now = redis.call('dump', KEYS[1]), redis.call('pttl', KEYS[1]), redis.call('time') \
+return value and {KEYS[1], string.format('%.0f', left < 0 and 0 or now[1] * 1000 + now[2] / 1000 + left), value}"
+
+keep() {
+  keyspace=$(cli INFO keyspace) && script=$(cli SCRIPT LOAD "$entry") || return
+  case $script in *[!0-9a-f]*) echo "$script" >&2; return 1 ;; esac
+  for database in $(printf '%s\n' "$keyspace" | sed -n 's/^db\([0-9]*\):.*/\1/p'); do
+    # With --no-raw, the client quotes a string in the way that it reads one, so any name or value is safe.
+    { for slot; do printf 'ECHO "slot %s"\nCLUSTER GETKEYSINSLOT %s 2147483647\n' "$slot" "$slot"; done; echo 'ECHO end'; } |
+      cli -n "$database" --no-raw >"$copy.new/keys"
+    is_whole "$copy.new/keys" || return
+    { sed -n "s/^\"slot /ECHO &/p; s/^ *[0-9]*) \(\".*\"\)\$/EVALSHA $script 1 \1/p" "$copy.new/keys"; echo 'ECHO end'; } |
+      cli -n "$database" --no-raw >"$copy.new/db$database"
+    is_whole "$copy.new/db$database" || return
+    [ "$(grep -c '^ *[0-9]*) ' "$copy.new/keys")" = "$(grep -c -e '^1) ' -e '^(nil)' "$copy.new/db$database")" ] || return
+  done
+}
+is_whole() { ! grep -m 1 '^(error)' "$1" >&2 && [ "$(tail -n 1 "$1")" = '"end"' ]; }
+
+[ -d "$directory" ] || fail 'the data directory is unknown'
+case $1 in
+  keep)
+    target=$2; shift 2
+    [ ! -e "$copy" ] || fail "$copy exists already"
+    rm -rf "$copy.new" && mkdir -m 700 "$copy.new" && keep "$@" && echo "$target" >"$copy.new/target" && flush &&
+      mv "$copy.new" "$copy" && flush && exit 0
+    rm -rf "$copy.new"
+    fail "no copy of the keys could be kept in $copy" ;;
+  put-back)
+    for file in "$copy"/db*; do
+      [ -e "$file" ] || continue
+      found=$(sed "/^\"slot $2\"/q" "$file" | sed -n '/^1) /{N;N;s/^1) /RESTORE /;s/\n[23]) / /g;s/$/ ABSTTL/p;}' |
+        cli -c -n "${file##*/db}" --no-raw | grep -c -e '^OK' -e '^(error) BUSYKEY')
+      [ "$found" = "$(sed "/^\"slot $2\"/q" "$file" | grep -c '^1) ')" ] || fail "only $found keys of $file could be put back"
+    done ;;
+  persist)
+    if [ "$(fact aof_enabled)" = 1 ]; then
+      until_fact aof_buffer_length 0
+      [ "$(fact aof_last_write_status)" = ok ] || fail 'the append-only file cannot be written'
+    elif [ "$(cli CONFIG GET save 2>&1)" != save ]; then
+      until_fact rdb_bgsave_in_progress 0
+      said=$(cli BGSAVE 2>&1)
+      case $said in *started* | *'save already in progress'*) ;; *) fail "BGSAVE failed: $said" ;; esac
+      until_fact rdb_bgsave_in_progress 0
+      [ "$(fact rdb_last_bgsave_status)" = ok ] || fail 'BGSAVE failed; the log of the server has the reason'
+    fi
+    flush ;;
+  discard) rm -rf "$copy.new" && mv "$copy" "$copy.new" && flush && rm -rf "$copy.new" ;;
+esac
