@@ -1,10 +1,14 @@
 // Arguments and flags shared by the commands that change a running StatefulSet.
+
 import type { Command } from 'commander';
+import { BUCKET_FORMS } from '../operations/backup/stores/clouds.ts';
 import { durationOf, withMoverOptions } from './backup-options.ts';
 import { withAccept, withCommon } from './common.ts';
 import { UserError } from './output.ts';
 import { OverrideOption } from './override-option.ts';
 
+export const BACKUP_TO = `a directory, ${BUCKET_FORMS}, restic:REPOSITORY or pvc:CLAIM; default: the BackupSchedule's store, or a new claim`;
+export const BACKUP_KEY = "encrypt the backup with this private age key; default: the BackupSchedule's key";
 export const SET = 'sts/NAME';
 
 export const withShared = (command: Command): Command =>

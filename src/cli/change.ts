@@ -82,8 +82,6 @@ export function withChange<Given extends Options, Result>(
     const { runInCluster } = await import('./in-cluster.ts');
     const name = command.name() as JobRequest['operation'];
     const asJob = (given: Operations.ChangeOptions) => runInCluster(name, given.namespace, given, context, endProgress);
-    // The Job opens its store itself.
-    const withStore: typeof operations.withStore = (address, _options, _context, work) => work(address);
-    return change({ ...operations, withStore, [name]: asJob }, shared, context);
+    return change({ ...operations, [name]: asJob }, shared, context);
   });
 }

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import type { Command } from 'commander';
 import { packageDirectory } from '../cluster/package-directory.ts';
 import { packageArchive } from '../node/images/assemble/index.ts';
+import { keyText } from '../operations/backup/age/keys.ts';
 import { cloudOf } from '../operations/backup/stores/clouds.ts';
 import { isClaimAddress } from '../operations/backup/stores/index.ts';
 import { isRestic } from '../operations/backup/stores/job-settings.ts';
@@ -62,7 +63,7 @@ async function inputsFor(request: JobRequest, context: OperationContext): Return
     archive: packageArchive(packageDirectory()),
     variables,
     storeFiles,
-    files: keyFile ? { key: readFileSync(keyFile, 'utf8') } : {},
+    files: keyFile ? { key: keyText(keyFile) } : {},
     resticImage: process.env.PERDURE_RESTIC_IMAGE || undefined,
     options: { keyFile: keyFile && `${JOB_FILES}/key` },
   };

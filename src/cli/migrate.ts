@@ -1,14 +1,13 @@
 import type { Command } from 'commander';
-import { BUCKET_FORMS } from '../operations/backup/stores/clouds.ts';
 import type { MigrateResult } from '../operations/index.ts';
 import { withMoverOptions, withStoreInCluster } from './backup-options.ts';
 import type { Options } from './change.ts';
-import { setName, withShared } from './change-options.ts';
+import { BACKUP_KEY, BACKUP_TO, setName, withShared } from './change-options.ts';
 
 interface MigrateFlags extends Options {
   readonly filename?: readonly string[];
   readonly backup: boolean;
-  readonly backupTo: string;
+  readonly backupTo?: string;
 }
 
 function doneLines({
@@ -45,8 +44,8 @@ async function migrate(argument: string, options: MigrateFlags, command: Command
   };
   const result = await withChange(options, command, (operations, shared, context) =>
     options.backup
-      ? operations.withStore(options.backupTo, { ...shared, writes: !shared.dryRun }, context, (store) =>
-          operations.migrate({ ...shared, ...own, store }, context),
+      ? operations.withChangeStore({ ...shared, ...own }, context, (chosen) =>
+          operations.migrate({ ...shared, ...own, ...chosen }, context),
         )
       : operations.migrate({ ...shared, ...own, store: false }, context),
   );
@@ -67,8 +66,8 @@ export function registerMigrate(program: Command): void {
         '--to <target>',
         'svc/NAME of a running, empty PostgreSQL; with -f, the new workload if there are several',
       )
-      .option('--backup-to <store>', `a directory, ${BUCKET_FORMS}, restic:REPOSITORY or pvc:CLAIM`, 'perdure-backups')
-      .option('--key-file <file>', 'encrypt the backup with this private age key')
+      .option('--backup-to <store>', BACKUP_TO)
+      .option('--key-file <file>', BACKUP_KEY)
       .option('--no-backup', 'neither back up nor rehearse')
       .option('--no-rehearsal', 'do not try the migration on a restored copy first')
       .option('--rehearse-only', 'stop after the rehearsal, and print the expected pause and what will differ')

@@ -1,14 +1,13 @@
 import type { Command } from 'commander';
-import { BUCKET_FORMS } from '../operations/backup/stores/clouds.ts';
 import type { UpgradeResult } from '../operations/index.ts';
 import { withStoreInCluster } from './backup-options.ts';
 import type { Options } from './change.ts';
-import { copying, SET, setName } from './change-options.ts';
+import { BACKUP_KEY, BACKUP_TO, copying, SET, setName } from './change-options.ts';
 
 interface UpgradeFlags extends Options {
   readonly image: string;
   readonly backup: boolean;
-  readonly backupTo: string;
+  readonly backupTo?: string;
 }
 
 const wayBackLines = ({ backup, wayBack }: UpgradeResult): readonly string[] => [
@@ -26,8 +25,8 @@ async function upgrade(argument: string, options: UpgradeFlags, command: Command
   ]);
   const result = await withChange(options, command, (operations, shared, context) =>
     options.backup
-      ? operations.withStore(options.backupTo, { ...shared, writes: !shared.dryRun }, context, (store) =>
-          operations.upgrade({ ...shared, name, store }, context),
+      ? operations.withChangeStore({ ...shared, name }, context, (chosen) =>
+          operations.upgrade({ ...shared, name, ...chosen }, context),
         )
       : operations.upgrade({ ...shared, name, store: false }, context),
   );
@@ -41,8 +40,8 @@ export function registerUpgrade(program: Command): void {
       .argument('<set>', SET)
       .requiredOption('--image <image>', 'the new image')
       .option('--to-version <version>', "the database's version in that image; default: what its tag says")
-      .option('--backup-to <store>', `a directory, ${BUCKET_FORMS}, restic:REPOSITORY or pvc:CLAIM`, 'perdure-backups')
-      .option('--key-file <file>', 'encrypt the backup with this private age key')
+      .option('--backup-to <store>', BACKUP_TO)
+      .option('--key-file <file>', BACKUP_KEY)
       .option('--no-backup', 'neither back up nor rehearse')
       .option('--no-rehearsal', 'do not try the upgrade on a restored copy first')
       .option('--no-finalize', "leave the last step, such as raising MongoDB's compatibility version, to a later run")

@@ -54,6 +54,7 @@ export {
   upgradeOperator,
 } from './operator/install/index.ts';
 export type { Gate } from './policy/gate-list.ts';
+export { type ChangeStore, type ChangeStoreOptions, withChangeStore } from './protect/change-store.ts';
 export type { FirstBackup, ProtectOptions, ProtectPlan, ProtectResult } from './protect/options.ts';
 export { protect } from './protect/protect.ts';
 export { planRecover, type RecoverResult, recover } from './protect/recover.ts';

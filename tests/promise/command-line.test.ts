@@ -28,6 +28,8 @@ const FOLDER = join(import.meta.dirname, 'command-line');
 /** Flags that the command line rejects without another one. */
 const NEEDS: Readonly<Record<string, string>> = { '--credentials-from': '--in-cluster' };
 const RENAMED: Readonly<Record<string, string>> = { '--file': '--filename' };
+/** Defaults that were unsafe. The changelog has the upgrade step. */
+const WITHDRAWN_DEFAULTS = ['perdure-backups'];
 
 /** Releases share most command lines, and each needs a new program. */
 const parsed = new Set<string>();
@@ -53,7 +55,8 @@ function expectOption(command: Command, released: ReleasedOption, names: readonl
   const option = command.options.find((each) => each.long === (RENAMED[long!] ?? long)) ?? spelled;
   expect(option, long).toMatchObject({ required, optional, variadic, ...(short && { short }) });
   expect(option.mandatory && !released.mandatory, `${long} is now mandatory`).toBe(false);
-  if (released.default !== undefined) expect(option.defaultValue, long).toEqual(released.default);
+  if (![undefined, ...WITHDRAWN_DEFAULTS].includes(released.default))
+    expect(option.defaultValue, long).toEqual(released.default);
   if (released.env !== undefined) expect(option.envVar, long).toBe(released.env);
   expectChoices(option.argChoices, released.choices, long!);
   const { conflictsWith } = option as Option & { conflictsWith: string[] };

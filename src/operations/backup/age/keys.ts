@@ -24,9 +24,17 @@ export interface Keys {
   readonly identities: readonly Identity[];
 }
 
+const lent = new Map<string, string>();
+
+/** Lets `work` use a key under `name` as if that were a file, so that a key from a Secret is never written to disk. */
+export async function withLentKey<T>(name: string, text: string, work: (file: string) => Promise<T>): Promise<T> {
+  lent.set(name, text);
+  return work(name).finally(() => lent.delete(name));
+}
+
 export function keyText(file: string): string {
   try {
-    return readFileSync(file, 'utf8');
+    return lent.get(file) ?? readFileSync(file, 'utf8');
   } catch (error) {
     throw new OperationError(`the key file cannot be read: ${(error as Error).message}`);
   }

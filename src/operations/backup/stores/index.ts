@@ -51,9 +51,9 @@ export async function openObjectStore(
 
 const RESTIC = 'restic:';
 
-async function resticStore(repository: string): Promise<BackupStore> {
+async function resticStore(repository: string, env: Environment = process.env): Promise<BackupStore> {
   const { ResticStore } = await import('./restic-store.ts');
-  return new ResticStore(repository.replace(/(?<=.)\/+$/, ''), process.env);
+  return new ResticStore(repository.replace(/(?<=.)\/+$/, ''), env);
 }
 
 /** Whether opening this address could run a program, or send a password, that the address itself chooses. */
@@ -70,10 +70,10 @@ function refuseClaim(address: string): void {
 }
 
 /** Opens the store at an address, which is a directory, a prefix in a bucket, or `restic:REPOSITORY`. */
-export async function openStore(address: string): Promise<BackupStore> {
+export async function openStore(address: string, env: Environment = process.env): Promise<BackupStore> {
   refuseClaim(address);
-  if (address.startsWith(RESTIC)) return resticStore(address.slice(RESTIC.length));
-  return isAddress(address) ? openObjectStore(address) : new DirectoryStore(address);
+  if (address.startsWith(RESTIC)) return resticStore(address.slice(RESTIC.length), env);
+  return isAddress(address) ? openObjectStore(address, env) : new DirectoryStore(address);
 }
 
 /** The store that a backup is in, and the name of the backup. */

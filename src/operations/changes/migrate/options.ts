@@ -7,7 +7,10 @@ import type { CopyOptions } from '../volumes/relocate.ts';
 import type { Difference } from './compare.ts';
 import type { Source } from './source.ts';
 
-export interface MigrateOptions extends ChangeOptions, CopyOptions, Pick<UpgradeOptions, 'store' | 'keyFile'> {
+export interface MigrateOptions
+  extends ChangeOptions,
+    CopyOptions,
+    Pick<UpgradeOptions, 'store' | 'keyFile' | 'withSecrets'> {
   /** Default: StatefulSet. */
   readonly kind?: WorkloadKind | undefined;
   /** The rendered new release, or plain manifests. Only the database and what it needs are applied. */

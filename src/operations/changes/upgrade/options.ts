@@ -14,6 +14,8 @@ export interface UpgradeOptions extends ChangeOptions, CopyOptions {
   readonly store: string | BackupStore | false;
   /** Encrypts the backup for the age keys in this file. The rehearsal needs a private key. */
   readonly keyFile?: string | undefined;
+  /** Whether an encrypted backup includes the pods' Secrets. */
+  readonly withSecrets?: boolean | undefined;
   /** If false, skips the rehearsal, which tries the upgrade on a restored copy of the database first. */
   readonly rehearsal?: boolean | undefined;
   /**

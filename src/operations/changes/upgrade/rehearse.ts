@@ -123,12 +123,12 @@ async function rehearse(run: Run, options: UpgradeOptions, rehearsal: Rehearsal)
 }
 
 export function backupStep(store: string | BackupStore, options: Safeguards, unchanged: string): Step {
-  const { namespace, name, kind, keyFile, moverImage, pendingTimeoutMs } = options;
+  const { namespace, name, kind, keyFile, withSecrets, moverImage, pendingTimeoutMs } = options;
   return {
     name: 'backup',
     description: `back up to ${typeof store === 'string' ? store : store.address('')}`,
     async run({ context, journal }) {
-      const order = { namespace, name, kind, store, keyFile, moverImage, pendingTimeoutMs };
+      const order = { namespace, name, kind, store, keyFile, withSecrets, moverImage, pendingTimeoutMs };
       const { path } = await backup(order, { ...context, onProgress: asDetail(context) }).catch(
         failedTo(
           context,
