@@ -80,6 +80,7 @@ export function builtInImages(host: Machine): ImageEntry[] {
       command: [],
       args: ['nginx', '-g', 'daemon off;'],
       files: NGINX_FILES,
+      directories: ['/var/lib/nginx', '/var/log/nginx'],
       accounts: { nginx: 101 },
       stopSignal: 'SIGQUIT',
       standIn: { name: 'nginx', version: ['nginx', '-v'] },
@@ -126,8 +127,8 @@ function postgresImage(host: Machine): ImageEntry | null {
     standIn: { name: 'PostgreSQL', version: [join(bin, 'postgres'), '--version'] },
     notice: {
       text:
-        'POSTGRES_PASSWORD is not set: the official postgres image would refuse to start. Perdure generates a password ' +
-        'when it initialises the database, and writes it to the container log.',
+        'POSTGRES_PASSWORD is not set: the official postgres image would refuse to start. Perdure sets a random password ' +
+        'when it initialises the database, and does not show it.',
       unlessSet: ['POSTGRES_PASSWORD', 'POSTGRES_PASSWORD_FILE', 'POSTGRES_HOST_AUTH_METHOD'],
     },
   };

@@ -50,7 +50,7 @@ fi
 if [ ! -s "$PGDATA/PG_VERSION" ]; then
   if [ -z "$POSTGRES_PASSWORD" ] && [ "$POSTGRES_HOST_AUTH_METHOD" != trust ]; then
     POSTGRES_PASSWORD=$(od -An -N18 -tx1 /dev/urandom | tr -d ' \\n')
-    note "WARNING: POSTGRES_PASSWORD is not set. The official image would refuse to start; generated for $POSTGRES_USER: $POSTGRES_PASSWORD"
+    note "WARNING: POSTGRES_PASSWORD is not set. The official image would refuse to start; $POSTGRES_USER gets a random one. To log in over the network, set another with ALTER ROLE"
   fi
   pw=$(mktemp)
   printf '%s\\n' "$POSTGRES_PASSWORD" > "$pw"

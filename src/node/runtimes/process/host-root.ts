@@ -1,6 +1,7 @@
 import { lstatSync, readdirSync, readlinkSync, statSync } from 'node:fs';
 import { join, relative } from 'node:path';
-import { type HostMount, mountsToShow } from './host-mounts.ts';
+import { privateIn } from './hidden.ts';
+import { type HostMount, isUnder, mountsToShow } from './host-mounts.ts';
 import type { Step } from './steps.ts';
 import type { WritableLayer } from './writable-layers.ts';
 
@@ -24,14 +25,6 @@ const isDirectory = (path: string): boolean => {
   }
 };
 
-const PASSWORDS = ['shadow', 'shadow-', 'gshadow', 'gshadow-'].map((name) => `/etc/${name}`);
-
-/** Host files that would let a container impersonate the host or its users. */
-function secrets(): string[] {
-  const keys = namesIn('/etc/ssh').filter((name) => /^ssh_host_.*_key$/.test(name));
-  return [...PASSWORDS, ...keys.map((name) => `/etc/ssh/${name}`)];
-}
-
 /**
  * Builds a container's root file system from the host's files, when Perdure runs as root. The host's `/` and each file
  * system mounted below it get one overlay each. Device files in these overlays work only in a `privileged` container.
@@ -40,8 +33,9 @@ export function hostRoot(
   mounts: readonly HostMount[],
   hidden: readonly string[],
   privileged: boolean,
-  { options }: WritableLayer,
+  writable: WritableLayer,
 ): HostRoot {
+  const { options } = writable;
   const devices = privileged ? '' : 'd';
   const layers = new Map([['/', '0']]);
   const steps: Step[] = [['overlay', '0', '/', options, 0, devices, ['/']]];
@@ -55,7 +49,8 @@ export function hostRoot(
     layers.set(path, name);
     steps.push(['overlay', name, path, options, 1, devices, [path]]);
   }
-  if (!privileged) steps.push(...secrets().map((path): Step => ['remove', path]));
+  for (const { path, isDirectory } of privileged ? [] : privateIn('/etc'))
+    if (!isUnder(path, hidden)) steps.push(isDirectory ? writable.emptyAt(path, 0o755, 'sdk') : ['remove', path]);
   return { steps, layers };
 }
 
