@@ -43,7 +43,8 @@ export function registerRotate(program: Command): void {
       .argument('<set>', SET)
       .option('--user <name>', 'the database account; default: the administrator')
       .option('--password-file <path>', 'a file with the new password, or - for standard input; default: generate one')
-      .option('--restart-clients', 'also restart the Deployments that use the Secret')
+      .option('--restart-clients', 'restart the workloads that read the password; the default')
+      .option('--no-restart-clients', 'leave that to you; needs --keep-old, or --accept locked-accounts')
       .option('--keep-old', 'stop while both passwords are valid; a run without this flag finishes the rotation'),
   ).action(action);
 }

@@ -357,32 +357,46 @@ describe('rotate', () => {
     await expectRotated();
   });
 
-  it("names the copies of the password in an application's own Secret", async () => {
+  it("is refused for the copies of the password in an application's own Secret", async () => {
     await install();
     const stringData = { DB_URL: `postgres://postgres:${OLD}@db`, DB_PASS: OLD, DB_NAME: OLD, MAIL_PASS: 'x' };
     await cluster.client.create(here(SECRETS), { metadata: { name: 'web' }, stringData });
     const web = workload('web', 'web', { kind: 'Deployment', env: [], envFrom: [{ secretRef: { name: 'web' } }] });
     await cluster.client.create(here(DEPLOYMENTS), web);
-    const { risks } = await run({ dryRun: true }, rotate, readOnly);
-    expect(
-      risks
-        .join()
-        .match(/(DB|MAIL)_\w+/g)
-        .sort(),
-    ).toEqual(['DB_PASS', 'DB_URL']);
+    const { message } = await run({}, rotate, readOnly).catch((error) => error);
+    expect(message.match(/(DB|MAIL)_\w+/g).sort()).toEqual(['DB_PASS', 'DB_URL']);
+    await run({ password: NEW, accept: ['locked-accounts'] });
+    await expectRotated();
   });
 
-  it('names clients, Helm and GitOps in the plan, and restarts Deployments while both passwords work', async () => {
+  it.for(['Deployment', 'StatefulSet'])('restarts a %s that reads the password', async (kind) => {
+    await install({ others: [workload('web', 'web', { kind })] });
+    const clients = async () => (await list(PODS)).filter(({ metadata }) => metadata.name.startsWith('web'));
+    const before = (await clients()).map(({ metadata }) => metadata.uid);
+    await expect(run({ restartClients: false }, rotate, readOnly)).rejects.toThrow('--accept locked-accounts');
+    expect((await run({ password: NEW })).warnings).toEqual([]);
+    expect(before).not.toEqual([]);
+    expect((await clients()).filter(({ metadata }) => before.includes(metadata.uid))).toEqual([]);
+  });
+
+  it('is refused while a pod that it cannot restart reads the password', async () => {
+    await install();
+    const { spec } = workload('tool', 'tool').spec.template;
+    await cluster.client.create(here(PODS), { metadata: { name: 'tool' }, spec });
+    await expect(run({}, rotate, readOnly)).rejects.toThrow(/pod\/tool.*--accept locked-accounts/);
+  });
+
+  it('is refused under GitOps, names Helm in the plan, and restarts Deployments while both passwords work', async () => {
     const annotations = { 'meta.helm.sh/release-name': 'shop', 'argocd.argoproj.io/tracking-id': 'x' };
     await install({
       image: 'mysql',
       secret: { metadata: { annotations } },
       others: [workload('web', 'web', { kind: 'Deployment' })],
     });
-    expect((await run({ dryRun: true }, rotate, readOnly)).risks.join()).toMatch(
-      /deployment\/web.*Helm release shop.*GitOps/,
-    );
-    await run({ password: NEW, keepOld: true, restartClients: true });
+    await expect(run({}, rotate, readOnly)).rejects.toThrow(/GitOps.*--accept locked-accounts/);
+    const accept = ['locked-accounts'];
+    expect((await run({ dryRun: true, accept }, rotate, readOnly)).risks.join()).toContain('Helm release shop');
+    await run({ password: NEW, keepOld: true, restartClients: true, accept });
     expect([database.accepted, await stored()]).toEqual([[NEW, OLD], NEW]);
     await expect(run({ password: 'third' })).rejects.toThrow('an earlier rotation is unfinished');
     const findings = async () => JSON.stringify(await cluster.explain('sts/db', namespace));
@@ -402,14 +416,16 @@ describe('rotate', () => {
     await expect(run({ keepOld: true })).rejects.toThrow(/db-1 .*To finish the rotation/);
   });
 
-  it("rewrites the account's URLs in the Secret, and names their users and other copies", async () => {
+  it("rewrites the account's URLs in the Secret, restarts their users, and names other copies", async () => {
     const stringData = {
       password: OLD,
       uri: `postgresql://postgres:${OLD}@db/x`,
       foreign: `postgresql://app:${OLD}@db/x`,
     };
     await install({ secret: { stringData }, others: [workload('web', 'web', { env: [fromKey('URL', 'uri')] })] });
-    expect((await run({ password: NEW })).risks.join()).toMatch(/sts\/web.*not changed: foreign,/);
+    const { steps, warnings } = await run({ password: NEW, accept: ['locked-accounts'] });
+    expect(steps.map(({ description }) => description)).toContain('restart sts/web');
+    expect(warnings.join()).toContain('in foreign of Secret/db.');
     const { uri, foreign } = (await cluster.client.get(here(SECRETS), 'db')).data;
     expect([decodeURIComponent(new URL(decode(uri)).password), decode(foreign)]).toEqual([NEW, stringData.foreign]);
   });
@@ -421,7 +437,7 @@ describe('rotate', () => {
     const own = ['db-1.db:5432', `other,db.${namespace}.svc.cluster.local`];
     const urls = (password: string) => [...own.map((host) => url(host, password)), ...others].join(' ');
     await cluster.client.patch(here(SECRETS), 'db', 'merge', { stringData: { urls: urls(OLD) } });
-    expect((await run({ password: 'plain' })).risks.join()).toContain('not changed: urls');
+    await run({ password: 'plain' });
     expect(decode((await cluster.client.get(here(SECRETS), 'db')).data.urls)).toBe(urls('plain'));
   });
 

@@ -9,6 +9,7 @@ import { commandLine } from '../base/commands.ts';
 import { type OperationContext, OperationError } from '../base/context.ts';
 import { listed, namesOf } from '../base/text.ts';
 import { recover } from '../custody/recover.ts';
+import { refuseUnlessAccepted } from '../custody/risks.ts';
 import { annotationAdvice } from '../members/recognize.ts';
 import { recognizeWorkload } from '../workload/advice.ts';
 import { clusterAccess } from '../workload/cluster-access.ts';
@@ -28,12 +29,12 @@ import { rereadIfUnhealthy } from './gate/patience.ts';
 import type { View } from './gate/view.ts';
 import { chooseAccount } from './passwords/accounts.ts';
 import { withRestartAdvice } from './passwords/by-restart.ts';
-import { checkNoOtherDatabase, consumersAmong, neighborsOf, planClients } from './passwords/clients.ts';
-import { planCopies } from './passwords/copies.ts';
+import { checkNoOtherDatabase, consumersAmong, neighborsOf } from './passwords/clients.ts';
+import { checkNoCopies } from './passwords/copies.ts';
 import { hostsOf } from './passwords/hosts.ts';
 import { monitorSetsOf } from './passwords/monitors.ts';
 import { isObsolete } from './passwords/obsolete.ts';
-import { risksOf, whyBadPassword } from './passwords/obstacles.ts';
+import { notesOf, whyBadPassword, whySyncReverts } from './passwords/obstacles.ts';
 import { planRepair, type Repair } from './passwords/overwritten.ts';
 import { checkManifests, checkMembers, checkRepairable, refuseIf } from './passwords/preflight.ts';
 import {
@@ -49,6 +50,7 @@ import {
   secretsOf,
   updateRecord,
 } from './passwords/record.ts';
+import { planClients } from './passwords/restart-clients.ts';
 import { gateLogin, planRestarts } from './passwords/restarts.ts';
 import { crashingIn, revive } from './passwords/revive.ts';
 import { answeringServers, inSet, inspect, viewsOf } from './passwords/servers.ts';
@@ -78,7 +80,7 @@ export interface RotateOptions extends ChangeOptions {
    * rotation.
    */
   readonly keepOld?: boolean | undefined;
-  /** Also restarts the Deployments that use the Secret. */
+  /** Whether the workloads that read the password are restarted. Default: true. */
   readonly restartClients?: boolean | undefined;
 }
 
@@ -136,7 +138,11 @@ async function identify(run: Run, { snapshot }: View, { name, user }: RotateOpti
       account.secret,
     ),
   };
-  return { fresh: { ...fresh, urls: Object.keys(rewrittenUrls(secret, fresh)) }, secret };
+  return {
+    fresh: { ...fresh, urls: Object.keys(rewrittenUrls(secret, fresh)) },
+    secret,
+    accounts: found.flatMap((each) => each.secret ?? []),
+  };
 }
 
 /**
@@ -182,6 +188,7 @@ const withAdvice = (step: Step, rotation: Rotation): Step => ({
   run: (run) =>
     step.run(run).catch((error: unknown) => {
       run.context.warn(
+        'unfinished',
         `the rotation is unfinished, and Secret ${recordName(rotation.secret)} has both passwords. Keep it, because a member may have taken the new one. ${waysOut(run, rotation)}`,
       );
       throw error;
@@ -221,12 +228,12 @@ const delaysIn = ({ snapshot }: View): readonly string[] =>
     .map(({ name }) => `${name} is a delayed replica, so the rotation cannot finish before its delay has passed`);
 
 async function plan(run: Run, view: View, options: RotateOptions, earlier: ChangeState | undefined): Promise<Work> {
-  const { namespace, keepOld, restartClients = false } = options;
+  const { namespace, keepOld } = options;
   const exec = permissions({ ...PODS, namespace, subresource: 'exec' }, 'create');
   refuseIf(
     await deniedAmong(run.context, [...permissions(secretsOf(run), 'get', 'create', 'patch', 'delete'), ...exec]),
   );
-  const { fresh, secret } = await identify(run, view, options);
+  const { fresh, secret, accounts } = await identify(run, view, options);
   const engine = ENGINES.get(fresh.profile)!;
   if (keepOld && engine.overlap === 'none')
     refuse(`${fresh.profile} cannot keep the old password valid beside the new one`);
@@ -268,6 +275,12 @@ async function plan(run: Run, view: View, options: RotateOptions, earlier: Chang
   if (!hasBegun) await checkNoOtherDatabase(run, rotation, consumers, view.snapshot.profiles ?? []);
 
   const published = fresh.old === rotation.new ? rotation.published : undefined;
+  // A repair, or a rotation that has already revoked the old password, must never be held up.
+  const isPastReturn = repair !== undefined || reverses || (hasBegun && engine.overlap === 'none');
+  const guarded: Run = isPastReturn ? { ...run, context: { ...run.context, accepted: ['locked-accounts'] } } : run;
+  const reverting = hasBegun ? undefined : whySyncReverts(secret);
+  if (reverting !== undefined) refuseUnlessAccepted(guarded.context, 'locked-accounts', reverting);
+  if (!keepOld) await checkNoCopies(guarded, rotation, secret, accounts, neighbors);
   if (keepOld && published) await checkBothWork(run, rotation);
   const validity = engine.overlap === 'until-restart' ? 'valid on each member until it restarts' : 'valid';
   const step = stepOf.bind(null, rotation);
@@ -310,8 +323,7 @@ async function plan(run: Run, view: View, options: RotateOptions, earlier: Chang
       ? step('revive', `write the new password to ${key}, so that ${listed(crashing)} can start`, revive)
       : NO_WORK,
     published ? NO_WORK : change,
-    await planCopies(run, rotation, neighbors),
-    planClients(run, rotation, consumers, restartClients),
+    planClients(guarded, { ...rotation, published }, consumers, options),
     keepOld
       ? { steps: [], risks: [`the old password stays ${validity}. To finish: ${finishing(run, rotation)}`] }
       : finish,
@@ -335,7 +347,7 @@ async function plan(run: Run, view: View, options: RotateOptions, earlier: Chang
   return inSequence(begin, {
     ...work,
     steps: work.steps.map((each) => withAdvice(each, rotation)),
-    risks: [...work.risks, ...risksOf(secret, rotation, engine), ...delaysIn(view)],
+    risks: [...work.risks, ...notesOf(secret, rotation, engine), ...delaysIn(view)],
   });
 }
 
@@ -348,6 +360,7 @@ export function rotate(options: RotateOptions, context: OperationContext): Promi
       user,
       'keep-old': keepOld,
       'restart-clients': restartClients,
+      'no-restart-clients': restartClients === false,
     }),
     // A given password may reverse a rotation that left a member down.
     isRepair: options.password !== undefined,

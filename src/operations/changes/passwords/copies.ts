@@ -1,35 +1,64 @@
 // Many charts give their application its own copy of the database's password, which a rotation does not change.
-import { readSources } from '../../accounts/sources.ts';
+import type { KubeObject } from '../../../schema/object.ts';
+import { decoded, readSources, type SecretKey } from '../../accounts/sources.ts';
+import type { Pod } from '../../base/observed.ts';
 import { unlessForbidden } from '../../base/reads.ts';
 import { listed } from '../../base/text.ts';
-import { NO_WORK, type Run, type Work } from '../change.ts';
+import { refuseUnlessAccepted } from '../../custody/risks.ts';
+import type { Run } from '../change.ts';
 import type { Neighbor } from './clients.ts';
 import type { Rotation } from './record.ts';
+import { rewrittenUrls } from './urls.ts';
 
 /** A default password is often the name of the user or the database too, so an equal value alone proves little. */
 const isCopy = (key: string, text: string, password: string): boolean =>
   (/pass|pw/i.test(key) && text.trim() === password) ||
   [password, encodeURIComponent(password)].some((each) => text.includes(`:${each}@`));
 
-/** Names the entries that have the old password, in the other Secrets and ConfigMaps that the neighbors use. */
-export async function planCopies(
+function literalCopies({ kind, name, object }: Neighbor, old: string): readonly string[] {
+  const { spec } = object.spec.jobTemplate ?? object;
+  const { containers }: Pod['spec'] = spec.template?.spec ?? spec;
+  return containers.flatMap(({ env = [] }) =>
+    env.flatMap((each) => (isCopy(each.name, each.value ?? '', old) ? `variable ${each.name} of ${kind}/${name}` : [])),
+  );
+}
+
+/**
+ * Refuses to revoke a password that the neighbors have in a place that the rotation does not change.
+ * @param accounts the keys that hold the passwords of the database's accounts
+ * @throws OperationError
+ */
+export async function checkNoCopies(
   { context, options }: Run,
-  { old, secret }: Rotation,
+  rotation: Rotation,
+  secret: KubeObject,
+  accounts: readonly SecretKey[],
   neighbors: readonly Neighbor[],
-): Promise<Work> {
+): Promise<void> {
   const workloads = neighbors.map(({ object }) => object.spec.jobTemplate ?? object);
   const sources = await readSources(context, options.namespace, workloads).catch(unlessForbidden);
-  if (sources === null)
-    return {
-      steps: [],
-      risks: ["you may not read the other workloads' Secrets or ConfigMaps, which may have copies of the password"],
-    };
-  const copies = [...sources]
-    .filter(([source]) => source !== `Secret/${secret.name}`)
-    .flatMap(([source, entries]) =>
-      Object.entries(entries).flatMap(([key, text]) => (isCopy(key, text, old) ? `${key} of ${source}` : [])),
+  if (sources === null) {
+    const unknown =
+      "you may not read the other workloads' Secrets or ConfigMaps, which may have copies of the password";
+    return refuseUnlessAccepted(context, 'locked-accounts', unknown);
+  }
+  const own = `Secret/${rotation.secret.name}`;
+  const afterwards = new Map(sources);
+  if (sources.has(own)) afterwards.set(own, { ...decoded(secret), ...rewrittenUrls(secret, rotation) });
+  const isAccount = (source: string, key: string): boolean =>
+    accounts.some((each) => `Secret/${each.name}` === source && each.key === key);
+  const copies = [
+    ...[...afterwards].flatMap(([source, entries]) =>
+      Object.entries(entries).flatMap(([key, text]) =>
+        isCopy(key, text, rotation.old) && !isAccount(source, key) ? `${key} of ${source}` : [],
+      ),
+    ),
+    ...neighbors.flatMap((each) => literalCopies(each, rotation.old)),
+  ];
+  if (copies.length > 0)
+    refuseUnlessAccepted(
+      context,
+      'locked-accounts',
+      `other workloads have the same password in ${listed(copies, copies.length)}. If they use it for this database, they would be locked out. First let them read it from Secret ${rotation.secret.name}`,
     );
-  if (copies.length === 0) return NO_WORK;
-  const risk = `other workloads have the same password in ${listed(copies, copies.length)}. If they use it for this database, they cannot log in until you change it there too`;
-  return { steps: [], risks: [risk] };
 }

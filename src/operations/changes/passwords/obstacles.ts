@@ -5,7 +5,6 @@ import type { KubeObject } from '../../../schema/object.ts';
 import { ENGINES } from '../../accounts/engines.ts';
 import { ACCEPTS, type Report } from '../../accounts/reports.ts';
 import {
-  decoded,
   holdersOf,
   isSameKey,
   keyText,
@@ -20,7 +19,6 @@ import { listed } from '../../base/text.ts';
 import type { AccountDriver } from '../../databases/account-driver.ts';
 import { isOwnerMark } from '../../workload/owners.ts';
 import type { Rotation } from './record.ts';
-import { rewrittenUrls } from './urls.ts';
 
 const MAX_BYTES = 256;
 /** Matches the label and annotation keys of controllers that manage a Secret without setting an owner reference. */
@@ -121,33 +119,27 @@ export function needsRestart(
   });
 }
 
-export function risksOf(secret: KubeObject, rotation: Rotation, { overlap }: AccountDriver): readonly string[] {
+/** Why the old password would come back by itself. */
+export function whySyncReverts(secret: KubeObject): string | undefined {
+  const mark = marksOf(secret).find(isOwnerMark);
+  return (
+    mark &&
+    `a GitOps controller manages Secret ${secret.metadata.name} (${mark}), and its next sync would put the old password back, which locks clients out. Suspend it until its source has the new one`
+  );
+}
+
+export function notesOf(secret: KubeObject, rotation: Rotation, { overlap }: AccountDriver): readonly string[] {
   const { name, annotations = {} } = secret.metadata;
   const release = annotations['meta.helm.sh/release-name'];
-  const mark = marksOf(secret).find(isOwnerMark);
-  const copies = Object.entries({ ...decoded(secret), ...rewrittenUrls(secret, { ...rotation, new: '' }) }).flatMap(
-    ([key, text]) =>
-      key !== rotation.secret.key && [rotation.old, encodeURIComponent(rotation.old)].some((old) => text.includes(old))
-        ? key
-        : [],
-  );
   return [
     overlap === 'none' &&
       'this database has one password for each account: open connections stay, but new ones need the new password at once',
-    release &&
-      `Helm release ${release} manages Secret ${name}. helm rollback puts the old password back, and so does an upgrade whose values have it: update or remove that value`,
-    mark &&
-      `a GitOps controller manages Secret ${name} (${mark}), and its next sync puts the old password back: suspend it until its source has the new one`,
-    !release &&
-      !mark &&
-      `if a manifest defines Secret ${name}, update it: applying it again puts the old password back`,
+    release
+      ? `Helm release ${release} manages Secret ${name}. helm rollback puts the old password back, and so does an upgrade whose values have it: update or remove that value`
+      : `if a manifest defines Secret ${name}, update it: applying it again puts the old password back`,
     rotation.urls.length > 0 &&
       `the URLs in these keys of the Secret get the new password too: ${rotation.urls.join(', ')}`,
-    copies.length > 0 &&
-      `these keys of the Secret contain the old password too, and are not changed: ${copies.join(', ')}`,
     /[^\w.-]/.test(rotation.new) &&
       "the new password has special characters, which the pods' own scripts and any URL have to quote",
-    overlap !== 'until-restart' &&
-      'earlier backups and kept volumes may still need the old password, and the command keeps no copy of it',
-  ].flatMap((risk) => risk || []);
+  ].flatMap((note) => note || []);
 }

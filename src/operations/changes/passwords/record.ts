@@ -88,7 +88,9 @@ async function createNotice(run: Run, rotation: Rotation, { metadata: { name, ui
       { ...CONFIG_MAPS, namespace: options.namespace },
       { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { state } },
     )
-    .catch(({ message }: Error) => context.warn(`if this rotation fails, perdure why will not name it: ${message}`));
+    .catch(({ message }: Error) =>
+      context.warn('fallback', `if this rotation fails, perdure why will not name it: ${message}`),
+    );
 }
 
 export async function deleteRecord(run: Run, rotation: Rotation): Promise<void> {
