@@ -5,7 +5,7 @@ import { BUCKET_FORMS } from '../operations/backup/stores/clouds.ts';
 import { durationMs, type RunReport } from '../operations/base/backup-schedule.ts';
 import type { BackupOptions, BackupResult, BackupStore, OperationContext } from '../operations/index.ts';
 import { MAX_MESSAGE_LENGTH, reporting, type SharedOptions, withSharedOptions } from './backup-options.ts';
-import { withCommon } from './common.ts';
+import { withAccept, withCommon } from './common.ts';
 import { UserError } from './output.ts';
 import type { ReachOptions } from './reach.ts';
 
@@ -111,7 +111,7 @@ export function registerBackup(program: Command): void {
       hookOf,
     )
     .option('--post-hook <command>', 'the same afterwards, also after a failure', hookOf);
-  withSharedOptions(command).action(run);
+  withAccept(withSharedOptions(command)).action(run);
 }
 
 async function run(subject: string, store: string, options: Options, command: Command): Promise<void> {

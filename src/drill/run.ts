@@ -1,5 +1,5 @@
 import { applyManifests, type Manifest, writtenManifests } from '../client/manifests/index.ts';
-import { NAMESPACES } from '../client/resources.ts';
+import { EVENTS, NAMESPACES } from '../client/resources.ts';
 import type { ThrowawayCluster } from '../cluster/throwaway/throwaway-cluster.ts';
 import type { Context } from '../operations/base/context.ts';
 import type { MemberFacts } from '../operations/base/member-facts.ts';
@@ -17,6 +17,7 @@ import { type Carried, runRound, warmUp } from './round.ts';
 import { describeDrillStep, type Round } from './scenario.ts';
 import type { Scene } from './scene.ts';
 import { setUp } from './set-up.ts';
+import { otherVersionIn } from './stand-in.ts';
 import { leadersIn } from './strength.ts';
 import { resolveTarget } from './targets.ts';
 import { Timeline } from './timeline.ts';
@@ -82,6 +83,8 @@ async function runRounds(
         ? FINDINGS.FaultNotRun({ step: describeDrillStep(step), code: notRun.code, why: notRun.message })
         : [];
     })[0];
+  const { items: events } = await context.client.list({ ...EVENTS, namespace: scene.database.namespace });
+  const otherVersion = otherVersionIn(scene.database.members, facts, events);
   const reports: RoundReport[] = [];
   let carried: Carried = { established: NOTHING_ESTABLISHED, facts };
   let skipped: Finding | undefined;
@@ -124,7 +127,7 @@ async function runRounds(
     carried = ran.carried;
   }
   const watchesLeaders = scene.singleLeader && scene.peers.length > 1 && !scene.workload.onlyClientPods;
-  return withOverallDoubts(reports, history.writes, watchesLeaders);
+  return withOverallDoubts(reports, history.writes, watchesLeaders, otherVersion);
 }
 
 /**

@@ -45,6 +45,8 @@ const DOUBTS = reasons({
   WritesUnsteady: (p: { weakness: string }) => `not run, because writes fail even without a fault: ${p.weakness}`,
   LeadersUnobserved: (_: Record<string, never>) =>
     'no client inside a member had a write acknowledged, so two leaders would have gone unnoticed',
+  OtherVersion: (p: { member: string; version: string; image: string }) =>
+    `${p.member} ran the host's version ${p.version} instead of ${p.image}. Load or pull that image`,
   MemberUnreadable: (p: { member: string; error: string }) => `cannot read ${p.member}: ${p.error}`,
   TooFewWrites: (p: { acknowledged: number; service: string; error: string }) =>
     `not run: only ${counted(p.acknowledged, 'write')} through Service ${p.service} succeeded (check --service, and --client-labels if a NetworkPolicy applies); the last error was: ${p.error}`,
@@ -144,6 +146,7 @@ export function withOverallDoubts(
   rounds: readonly RoundReport[],
   writes: readonly Write[],
   watchesLeaders: boolean,
+  otherVersion?: Finding,
 ): readonly RoundReport[] {
   const last = rounds.at(-1);
   if (last === undefined || rounds.some(({ result }) => result !== 'passed')) return rounds;
@@ -152,6 +155,7 @@ export function withOverallDoubts(
   const findings = [
     ...(disturbed ? [] : [FINDINGS.NoFault({})]),
     ...(watchesLeaders && !sawLeader ? [FINDINGS.LeadersUnobserved({})] : []),
+    ...(otherVersion ? [otherVersion] : []),
   ];
   return rounds.with(-1, { ...last, findings, result: resultOf(findings) });
 }

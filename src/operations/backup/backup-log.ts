@@ -9,6 +9,7 @@ import {
   transfersOf,
 } from '../base/context.ts';
 import { lastingUid } from '../base/set-identity.ts';
+import { accepting } from '../custody/risks.ts';
 import { adviceForLiveCopy } from '../databases/backup-methods.ts';
 import { LogUnavailable, NeedsBackup, RESTART } from '../databases/log/method.ts';
 import { isAfter, startOf } from '../databases/log/span.ts';
@@ -43,7 +44,7 @@ export interface LogOptions extends TransferOptions, SourceOptions, MeasureOptio
  * @throws OperationError
  */
 export async function backupLog(options: LogOptions, given: OperationContext): Promise<BackupResult> {
-  const context = lending(contextOf(given, options));
+  const context = accepting(lending(contextOf(given, options)), options);
   const log = `the log of ${options.namespace}/${options.name}`;
   const shipped = await saveLog(context, options).catch(failedTo(context, `${log} was not saved`));
   const { store, saved } = shipped;
@@ -90,7 +91,7 @@ async function checkKeysOfBase(
   if (keyFile === undefined) return;
   const { recipients, identities } = readKeys(keyFile);
   if (keyIds !== undefined && !hasKeys(base, recipients))
-    warn(`the keys have changed since ${name}. Keep the former ones, and take a backup`);
+    warn('next-step', `the keys have changed since ${name}. Keep the former ones, and take a backup`);
   if (keyIds !== undefined || identities.length === 0) return;
   await readText(decrypt(store.read(name, 'manifests.yaml.age'), identities)).catch((error: unknown) => {
     throw error instanceof WrongKey ? new NeedsBackup(`${name} was encrypted for another key. ${RESTART}.`) : error;
@@ -123,7 +124,10 @@ export async function saveLog(context: Context, options: LogOptions): Promise<Sh
     const logged = backups.find(({ status }) => status.log !== undefined);
     if (error instanceof LogUnavailable && logged && (logged.spec.encryption === undefined) === (recipients === null))
       await saveInterruption(context, destination, source, logged).catch(({ message }: Error) =>
-        context.warn(`the gap could not be recorded (${message}). Take a backup as soon as the log is usable again`),
+        context.warn(
+          'unfinished',
+          `the gap could not be recorded (${message}). Take a backup as soon as the log is usable again`,
+        ),
       );
     throw error;
   };

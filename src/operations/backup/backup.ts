@@ -14,6 +14,7 @@ import {
 } from '../base/context.ts';
 import { lastingUid } from '../base/set-identity.ts';
 import { counted } from '../base/text.ts';
+import { accepting } from '../custody/risks.ts';
 import { unfinishedWork } from '../custody/unfinished.ts';
 import { unlessDenied } from './access.ts';
 import { backupsIn } from './catalog.ts';
@@ -74,7 +75,7 @@ export interface BackupResult extends Backup, Partial<Pruned> {
  * @throws OperationError
  */
 export function backup(options: BackupOptions, given: OperationContext): Promise<BackupResult> {
-  const context = lending(contextOf(given, options));
+  const context = accepting(lending(contextOf(given, options)), options);
   return takeBackup(context, options, () => findWorkload(context, options));
 }
 
@@ -83,7 +84,8 @@ export async function findWorkload(context: Context, options: SourceOptions): Pr
   const uid = lastingUid(workload.set);
   const save = async (order: SaveOrder): Promise<Backup> => {
     const unfinished = await unfinishedWork(context, options.namespace, options.name, { unlessRunning: true });
-    if (unfinished !== undefined) context.warn(`this backup may not have the data that you expect: ${unfinished}`);
+    if (unfinished !== undefined)
+      context.harm('wrong-result', `this backup may not have the data that you expect: ${unfinished}`);
     return saveWorkload(context, workload, order, 'backup');
   };
   return { uid, workloadUids: [uid], save };
@@ -160,15 +162,18 @@ async function applyRetention(
   context.report({ kind: 'step', step: 'prune', description: 'delete old backups' });
   const clusterTime = await clusterTimeOf(context);
   if (clusterTime !== undefined && isFromFuture(newest, clusterTime))
-    context.warn(`this host's clock is ahead, so retention uses the API server's time, ${rfc3339(clusterTime)}`);
+    context.warn(
+      'next-step',
+      `this host's clock is ahead, so retention uses the API server's time, ${rfc3339(clusterTime)}`,
+    );
   // An existing backup may be from an earlier release, and record no owner.
   const pruned = await prune(store, owned(newest, ownershipOf(options.owner)), rules, clusterTime, {
     existed: existed === true,
   });
-  for (const warning of retentionWarnings(pruned.retention)) context.warn(warning);
+  for (const warning of retentionWarnings(pruned.retention)) context.warn('guarded', warning);
   for (const wanted of rules.acceptChanges ?? [])
     if (!pruned.retention.backups.some((each) => each.name === wanted))
-      context.warn(`--accept-change ${wanted} has no effect: ${namespace}/${name} has no such backup`);
+      context.warn('next-step', `--accept-change ${wanted} has no effect: ${namespace}/${name} has no such backup`);
   await new Records(context).deleted(namespace, pruned.deleted);
   return pruned;
 }
@@ -179,6 +184,7 @@ async function ownBackups(context: Context, store: BackupStore, options: Order):
   const backups = byAge((await backupsIn(store, options.name).catch(unlessDenied([]))).map((each) => each.backup));
   for (const { metadata } of backups.filter((each) => isFromFuture(each, context.clock.now())))
     context.warn(
+      'next-step',
       `${store.address(metadata.name)} is dated in the future, so it neither counts nor is deleted. Check the clocks`,
     );
   return backups.filter(ownedBy(options.owner, backups, options.keepUnowned));
@@ -211,7 +217,7 @@ export async function takeBackup(
   const hasRules = rulesOf(options) !== undefined;
   if (!hasRules && pruneOnly) throw new OperationError('--prune-only needs --keep or --keep-for');
   if (!hasRules && options.acceptChanges?.length)
-    context.warn('--accept-change has no effect without --keep or --keep-for');
+    context.warn('next-step', '--accept-change has no effect without --keep or --keep-for');
   const failed = failedTo(context, pruneOnly ? 'nothing was deleted' : `the backup of ${namespace}/${name} failed`);
   const destination = await openDestination(options).catch(failed);
   const { store } = destination;
@@ -239,6 +245,7 @@ export async function takeBackup(
       );
       if (freed.deleted.length + freed.deletedLogPieces === 0) throw error;
       context.warn(
+        'next-step',
         `the store was full, so retention first deleted ${counted(freed.deleted.length, 'outdated backup')}`,
       );
       return save();

@@ -53,7 +53,7 @@ async function checkBases(
     if (reason !== 'Unread') await new Records(context).update(base, { logUntil: until });
   const reach = reaches.find((each) => isOf(each, usable))!;
   if (reach.reason === 'Unread')
-    context.warn('some of the stored log was not read, so it is unknown whether it has a gap');
+    context.warn('fallback', 'some of the stored log was not read, so it is unknown whether it has a gap');
   const why = whyBroken(store, reach);
   if (why !== undefined) throw new NeedsBackup(`${why}. ${RESTART}.`);
 }

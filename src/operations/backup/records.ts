@@ -24,7 +24,7 @@ const targetIn = (namespace: string, resource: string): Target => ({
  */
 export class Records {
   readonly #client: Client;
-  readonly #warn: (text: string) => void;
+  readonly #warn: Context['warn'];
 
   constructor({ client, warn }: Pick<Context, 'client' | 'warn'>) {
     this.#client = client;
@@ -36,7 +36,7 @@ export class Records {
       // The CRDs are optional, so do not warn if they are missing. Do not warn about Forbidden either: a user without
       // permission gets that error even on a cluster that lacks the CRDs.
       if (!isMissing(error) && !isStatus(error, 'Forbidden'))
-        this.#warn(`it was not recorded in the cluster: ${(error as Error).message}`);
+        this.#warn('fallback', `it was not recorded in the cluster: ${(error as Error).message}`);
     });
   }
 

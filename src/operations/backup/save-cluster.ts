@@ -4,6 +4,7 @@ import { Readable } from 'node:stream';
 import { type Context, OperationError, uncancellable } from '../base/context.ts';
 import type { SetDataFacts } from '../base/member-facts.ts';
 import type { Pod, StatefulSet } from '../base/observed.ts';
+import { reportPartial } from '../custody/risks.ts';
 import type { BackupMethod, MembersCopy } from '../databases/backup-method.ts';
 import type { SaveAccess, Saved } from '../databases/cluster-backup.ts';
 import { lossIdOf, whyDataLost } from '../members/history.ts';
@@ -50,7 +51,7 @@ async function runDriver(
   const access = clusterAccess(context, set, profile, partners);
   const data = withHistory(await access.facts(), history, [set, ...partners]);
   const lost = whyDataLost(data);
-  if (lost !== null) context.warn(`this backup may lack data that earlier ones have: ${lost.message}`);
+  if (lost !== null) context.harm('lost-data', `this backup may lack data that earlier ones have: ${lost.message}`);
   const writes = new Map<string, Promise<StoredFile>>();
   const cleanUps: Parameters<SaveAccess['defer']>[] = [];
   try {
@@ -74,6 +75,7 @@ async function runDriver(
         await writes.get(file);
       },
     });
+    if (saved.lack !== undefined) reportPartial(context, saved.lack);
     return { saved, data, files: await Promise.all(writes.values()) };
   } finally {
     // After one copy fails, others may still be running. Wait for them, because the cleanup deletes the files that they
@@ -81,7 +83,7 @@ async function runDriver(
     await Promise.allSettled(writes.values());
     for (const [what, cleanUp] of cleanUps)
       await cleanUp(clusterAccess(uncancellable(context), set, profile, partners)).catch((error: Error) =>
-        context.warn(`could not ${what}: ${error.message}`),
+        context.warn('left-behind', `could not ${what}: ${error.message}`),
       );
   }
 }

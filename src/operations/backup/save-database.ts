@@ -34,6 +34,7 @@ async function surveySource(context: Context, source: Source, backup: string): P
   const image = containerFor(set, profile)?.image;
   if (!container.image?.endsWith(image ?? ''))
     context.warn(
+      'next-step',
       `${member.name} runs ${container.image}, but a restore of ${backup} would start ${image} from the pod template`,
     );
   const survey = commands.survey === undefined ? null : await surveyOf(member, commands.survey, container);
@@ -68,7 +69,7 @@ async function copyDatabase(
       return inSession(context, set, into.store, options, (session) =>
         saveDatabaseFiles(session, { files, layout, pod: leader.pod, member, onFixed }, into),
       );
-    context.warn("a mover cannot mount all of the database's files, so they pass through the API server");
+    context.warn('fallback', "a mover cannot mount all of the database's files, so they pass through the API server");
   }
   context.report({ kind: 'step', step: 'copy', description: `copy the data from ${member.name}` });
   let messages = '';

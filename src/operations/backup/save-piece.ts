@@ -94,6 +94,7 @@ export function savePiece(context: Context, archive: Archive, log: LogMethod): P
       [previous, ...backups].find((each) => each?.metadata.name === name)?.status.log ??
       spansIn(destination.store)(name),
     ageMs: () => context.clock.monotonic() - archive.readAt,
+    note: context.note,
     warn: context.warn,
     write: (piece) => writePiece(context, archive, piece),
   });

@@ -1,7 +1,7 @@
 // Chooses how a workload is saved: by its database's own backup, or as a copy of its claims.
 
 import { isStatus } from '../../schema/status.ts';
-import type { Context } from '../base/context.ts';
+import { type Context, SILENT } from '../base/context.ts';
 import { backupMethodOf, checkChoice, shardingOf } from '../databases/backup-methods.ts';
 import { fileCopyRuleFor } from '../databases/file-copies.ts';
 import { whyVersionUnknown } from '../databases/known-versions.ts';
@@ -50,7 +50,7 @@ async function prefersClaims(context: Context, { set, profile }: Workload, optio
   if (options.snapshots === 'require') return fileCopyRuleFor(set, profile)?.needs !== 'never';
   try {
     const order = { set, profile, options, isDatabaseBackup: true, isCovered: () => false };
-    return (await planVolumes({ ...context, warn() {} }, order)).groups.length > 0;
+    return (await planVolumes({ ...context, ...SILENT }, order)).groups.length > 0;
   } catch (error) {
     if (error instanceof CopyRefused || isStatus(error, 'Forbidden')) return false;
     throw error;
@@ -75,6 +75,6 @@ export async function saveWorkload(
   if (!isOwn) return saveClaims(context, workload, order, purpose);
   const backup = await saveOwnBackup(context, workload, order).catch((error) => adviseLogin(context, workload, error));
   const doubt = whyVersionUnknown(backup.spec.profile, backup.status.version);
-  if (doubt !== null) context.warn(doubt.message);
+  if (doubt !== null) context.warn('next-step', doubt.message);
   return backup;
 }

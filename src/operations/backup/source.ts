@@ -2,6 +2,7 @@ import type { KubeObject } from '../../schema/object.ts';
 import { type Context, OperationError } from '../base/context.ts';
 import type { StatefulSet } from '../base/observed.ts';
 import { lastingUid } from '../base/set-identity.ts';
+import type { Acceptance } from '../custody/risks.ts';
 import type { BackupMethod, LeaderCopy } from '../databases/backup-method.ts';
 import { backupMethodOf, type MethodChoice } from '../databases/backup-methods.ts';
 import type { DataProfile } from '../members/index.ts';
@@ -28,7 +29,7 @@ export interface DestinationOptions {
   readonly compress?: Compression | 'none' | undefined;
 }
 
-export interface SourceOptions extends DestinationOptions {
+export interface SourceOptions extends Acceptance, DestinationOptions {
   readonly namespace: string;
   /** The name of the StatefulSet or Deployment. */
   readonly name: string;
@@ -84,13 +85,14 @@ export async function openSource(
     );
   context.report({ kind: 'step', step: 'find-leader', description: `find the leader of ${namespace}/${name}` });
   const leader = await findLeader(context, set, profile, LEADER_ATTEMPTS, history);
-  if (leader.warning !== undefined) context.warn(leader.warning);
+  if (leader.warning !== undefined && leader.lossId !== undefined) context.harm('lost-data', leader.warning);
+  else if (leader.warning !== undefined) context.warn('next-step', leader.warning);
   const commands = { ...method, fromLeader: method.fromLeader };
   const doubt = await commands.fromLeader.confirmLeader?.(
     await clusterAccess(context, set, profile).session(),
     leader.facts.name,
   );
-  if (doubt !== undefined) context.warn(doubt);
+  if (doubt !== undefined) context.warn('next-step', doubt);
   return { set, profile, commands, leader, member: memberOf(context, set, profile, leader.facts.name) };
 }
 

@@ -81,6 +81,7 @@ async function readBack(context: Writer, draft: Draft, file: string, written: Me
   } catch (error) {
     if (!(error instanceof AccessDenied)) throw error;
     context.warn(
+      'next-step',
       `the backup could not be read back, so retention does not count it until a test passes: ${error.message}`,
     );
     return false;

@@ -3,7 +3,7 @@ import { type Random, systemRandom } from '../../base/random.ts';
 import type { Client } from '../../client/client.ts';
 import type { PodExec, PodLogs } from '../../client/exec.ts';
 import type { Reason } from './reason.ts';
-import type { HarmKind, WarningKind } from './warning.ts';
+import { type HarmKind, isHarm, type WarningKind } from './warning.ts';
 
 /** What an operation reports while it runs. */
 export type Progress =
@@ -165,6 +165,12 @@ export function contextOf(
       warning === undefined ? tell(undefined, kind, [warnings]) : tell(kind as WarningKind, warning, [warnings]),
     harm: (kind, harm) => tell(kind, harm, [warnings, harms]),
   };
+}
+
+/** Passes on a warning or harm from an operation that runs within another. */
+export function forward(context: Messages, { category = 'next-step', message }: Progress & { kind: 'warning' }): void {
+  if (isHarm(category)) context.harm(category, message);
+  else context.warn(category, message);
 }
 
 /** The `transfers` field of an operation's result. */

@@ -7,6 +7,7 @@ export const WARNING_KINDS = {
   'left-behind': 'An object that Perdure created remains, and you can delete it.',
   'next-step': 'You have a step to take. Your data and its clients are safe in the meantime.',
   fallback: 'The command took a slower way, or skipped an optional step. Its guarantee is the same.',
+  guarded: 'Perdure keeps something, or will refuse a later step, because it may be the only copy of some data.',
   accepted: 'A risk that you have accepted applies to this run.',
 } as const;
 

@@ -75,7 +75,8 @@ async function usageOf(
       }
   };
   await Promise.all(Array.from({ length: NODES_AT_ONCE }, work));
-  if (failures.size > 0) warn(`the usage on ${listed([...failures.keys()])} is unknown: ${[...failures.values()][0]}`);
+  if (failures.size > 0)
+    warn('fallback', `the usage on ${listed([...failures.keys()])} is unknown: ${[...failures.values()][0]}`);
   return usage;
 }
 
@@ -137,7 +138,7 @@ export async function listVolumes(
     ...([list(PERSISTENT_VOLUME_CLAIMS), list(PODS), list(STATEFUL_SETS), setsIn(context, namespace)] as const),
     client.list<KubeObject>(PERSISTENT_VOLUMES).catch(unlessForbidden),
   ]);
-  if (volumes === null) context.warn('you may not list PersistentVolumes, so released ones are not shown');
+  if (volumes === null) context.warn('fallback', 'you may not list PersistentVolumes, so released ones are not shown');
   const pods = (allPods as unknown as readonly Pod[]).filter((pod) => !isDone(pod) && claimNames(pod).length > 0);
   const users = new Map(
     pods.flatMap((pod) => claimNames(pod).map((name) => [objectKey(pod.metadata.namespace, name), pod])),

@@ -94,7 +94,7 @@ export async function saveMemory(run: Run): Promise<void> {
 /** Like `saveMemory`, and warns of a loss. */
 export async function keepMemory(run: Run): Promise<void> {
   await saveMemory(run);
-  if (recordsLoss(run.journal.state.memory?.history)) run.context.warn(LOSS_ADVICE);
+  if (recordsLoss(run.journal.state.memory?.history)) run.context.harm('lost-data', LOSS_ADVICE);
 }
 
 /** Saves the history if it shows a loss of data, which new writes could hide from a later run. */

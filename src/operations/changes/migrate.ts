@@ -16,11 +16,11 @@ import {
 } from '../base/context.ts';
 import { nullIfMissing } from '../base/reads.ts';
 import { requestedBytes, suggestJob } from '../base/running-job.ts';
-import { shortened } from '../base/text.ts';
+import { listed, shortened } from '../base/text.ts';
 import { abandonedJournal, checkNoRival, type FoundJournal } from '../custody/journal.ts';
 import { checkNotMigrated, hasSameLayout, latestMigration, successorText } from '../custody/migration/sides.ts';
 import { whyNoRecordsFit } from '../custody/quota.ts';
-import { accepting } from '../custody/risks.ts';
+import { accepting, accepts, refuseUnlessAccepted } from '../custody/risks.ts';
 import { confirmServing } from '../custody/swap/confirm.ts';
 import { missingPermission } from '../custody/swap/preflight.ts';
 import { setName, setsIn, type VolumeSet, volumesCommand } from '../custody/swap/volume-set.ts';
@@ -30,7 +30,7 @@ import { isDeployment, resourceOf } from '../workload/workload.ts';
 import { type ChangeState, type Run, refuse } from './change.ts';
 import { confirmArrival } from './migrate/arrival.ts';
 import { checkSource } from './migrate/check-source.ts';
-import { type Difference, differencesOf } from './migrate/compare.ts';
+import { changingResults, type Difference, differencesOf } from './migrate/compare.ts';
 import { newParts } from './migrate/destination.ts';
 import { newRun, whileLocked } from './migrate/lock.ts';
 import type { Method, MigrateOptions, MigrateResult, MigrationRun } from './migrate/options.ts';
@@ -100,6 +100,7 @@ const withWayBack = <T>(run: MigrationRun, work: () => Promise<T>, abandoned?: F
     const [kept] = run.journal.state.keptVolumes ?? [];
     if (kept !== undefined)
       run.context.warn(
+        'unfinished',
         `the new server stays in service, since clients may have written to it. Run this command again to finish its check. To go back without those writes: ${volumesCommand('use', kept, run.options.namespace)}`,
       );
     throw error;
@@ -182,7 +183,7 @@ async function afterFailure(run: MigrationRun, error: unknown): Promise<never> {
     return set === null ? undefined : (await confirmServing(context, set))?.why;
   };
   const why = await whyDown().catch(({ message }: Error) => message);
-  if (why !== undefined) context.warn(`${subjectOf(run.options)} is not seen to serve again: ${why}`);
+  if (why !== undefined) context.warn('unfinished', `${subjectOf(run.options)} is not seen to serve again: ${why}`);
   throw error;
 }
 
@@ -227,8 +228,15 @@ async function carryOut(run: MigrationRun, source: Source, method: Method): Prom
       }),
     };
     if (options.rehearseOnly) return rest;
+    const foreseen = changingResults(rehearsal?.differences ?? [], source.driver.resultSettings).map(differenceText);
+    if (foreseen.length > 0)
+      refuseUnlessAccepted(
+        context,
+        'changed-settings',
+        `${unchanged}, because queries would give other results: ${listed(foreseen, 8)}. Give the new server the present values`,
+      );
     // A Job shows no second plan.
-    if (context.job && rehearsal) for (const finding of findingsOf(rehearsal)) context.warn(finding);
+    if (context.job && rehearsal) for (const finding of findingsOf(rehearsal)) context.note(finding);
     await confirm(options, rest);
     announce(run, cutOver);
     const { pauseSeconds, description, notes } = await method
@@ -236,8 +244,13 @@ async function carryOut(run: MigrationRun, source: Source, method: Method): Prom
       .catch((error: unknown) => afterFailure(run, error));
     const { keptVolumes } = await conclude(run, (await keptBy(run))!);
     const differences = differencesOf(source.description.setting, description.setting);
-    for (const note of [...notes, ...differences.map(differenceText)])
-      if (!rest.risks.includes(note)) context.warn(note);
+    const harmful = accepts(options, 'changed-settings')
+      ? []
+      : changingResults(differences, source.driver.resultSettings);
+    for (const each of harmful)
+      context.harm('wrong-result', `${differenceText(each)}, so queries may give other results`);
+    for (const note of [...notes, ...differences.filter((each) => !harmful.includes(each)).map(differenceText)])
+      if (!rest.risks.includes(note)) context.note(note);
     return { ...rest, ...transfersOf(context), steps: plan.steps, done: true, keptVolumes, pauseSeconds, differences };
   });
 }

@@ -123,7 +123,9 @@ async function plan(run: Run, view: View, options: MoveOptions): Promise<Work> {
     .filter((name) => !moved.includes(name) && templates.some((template) => isClaimOf(facts.set, template, name)));
   const isPartial = left.some((name) => facts.members.some((each) => name.endsWith(`-${each.name}`)));
   if (isPartial) risks.push(`the old class remains for ${listed([...left, 'new members'])}`);
-  else for (const name of left) run.context.warn(`claim ${name} keeps its class, because its member is scaled away`);
+  else
+    for (const name of left)
+      run.context.warn('next-step', `claim ${name} keeps its class, because its member is scaled away`);
   return inSequence(
     moves,
     isPartial ? NO_WORK : await planTemplates(run, view, templates, { storageClass }),

@@ -149,6 +149,7 @@ async function warnIfHeld({ namespace, name, manifest }: RecreateOptions, contex
   const set = await context.client.get<KubeObject>({ ...STATEFUL_SETS, namespace }, name).catch(() => null);
   if (set !== null && isOnDelete(set) && !isOnDelete(manifest))
     contextOf(context).warn(
+      'unfinished',
       `the update strategy of sts/${name} stays OnDelete, so no rollout restarts its members. Run the command again, with this manifest or the old one`,
     );
 }
@@ -167,7 +168,7 @@ export function recreate(options: RecreateOptions, context: OperationContext): P
     // The members that had restarted before return under the usual checks.
     if (error instanceof RestartUndone && error.former !== undefined)
       await apply({ ...options, manifest: error.former, confirm: undefined }, context).catch(({ message }: Error) =>
-        contextOf(context).warn(`other members may still have the new pod template: ${message}`),
+        contextOf(context).warn('unfinished', `other members may still have the new pod template: ${message}`),
       );
     await warnIfHeld(options, context);
     throw error;

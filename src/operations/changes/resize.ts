@@ -62,9 +62,11 @@ async function plan(run: Run, view: View, options: ResizeOptions): Promise<Work>
     const member = members.find((each) => claimsOfMember(selection, each.name).includes(name))?.name;
     const moves = direction === 'shrink' || options.move === true;
     await claimInService(run, name);
-    if (claim.status?.phase !== 'Bound') context.warn(`claim ${name} keeps its size, because it has no volume`);
+    if (claim.status?.phase !== 'Bound')
+      context.warn('next-step', `claim ${name} keeps its size, because it has no volume`);
     else if (!moves) growing.push(claim);
-    else if (member === undefined) context.warn(`claim ${name} keeps its size, because its member is scaled away`);
+    else if (member === undefined)
+      context.warn('next-step', `claim ${name} keeps its size, because its member is scaled away`);
     else moving.push(await moveOf(run, member, [claim], { size }));
   }
   if (moving.length > 0) checkUnshared(facts, selection);

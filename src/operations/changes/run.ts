@@ -198,7 +198,7 @@ async function carryOut(run: Run, { steps }: Work, planned: View, change: Change
     const undoing = context.signal.aborted ? undefined : change.undo?.(run, thrown as Error);
     const error =
       (await undoing?.catch(({ message }: Error) =>
-        context.warn(`the last restart could not be undone: ${message}`),
+        context.warn('unfinished', `the last restart could not be undone: ${message}`),
       )) ?? thrown;
     if (journal.isHeld) await cleanUp({ ...run, context: uncancellable(context) }, error as Error, change);
     throw error;
@@ -220,6 +220,7 @@ async function cleanUp(run: Run, { message }: Error, change: Change): Promise<vo
       .then(() => release(run))
       .then(() =>
         context.warn(
+          'unfinished',
           `${disruption.member} may be restarting, and its followers wait for up to two minutes. To check its data and finish: ${journal.state.command}`,
         ),
       );
@@ -231,7 +232,10 @@ async function cleanUp(run: Run, { message }: Error, change: Change): Promise<vo
     .then(
       () => journal.release(false),
       (error: Error) =>
-        context.warn(`the last step is half done (${error.message}). To finish it: ${journal.state.command}`),
+        context.warn(
+          'unfinished',
+          `the last step is half done (${error.message}). To finish it: ${journal.state.command}`,
+        ),
     );
   await recordEvent(run, 'ChangeFailed', `${journal.state.command}: ${message}`);
 }

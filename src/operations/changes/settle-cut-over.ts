@@ -111,12 +111,13 @@ async function convertedData(run: Run, swap: Swap, state: CutOverState): Promise
     context.signal.throwIfAborted();
     const isEvicted = error instanceof HelperLost && error.deadNode === undefined;
     if (isEvicted || !(error instanceof OperationError)) throw error;
-    context.warn(`${setName(kept)} could not be compared with its copy: ${error.message}`);
+    context.warn('fallback', `${setName(kept)} could not be compared with its copy: ${error.message}`);
     return 'may-differ';
   });
   if (comparison === 'may-differ') {
     if (!isStarted) return 'invalid';
-    context.warn(
+    context.harm(
+      'lost-data',
       `${setName(kept)} may have writes that the new version lacks, because the old version may have run after it was copied`,
     );
   }
@@ -147,8 +148,9 @@ async function startNewVersion({ context, journal }: Run, swap: Swap): Promise<v
 /** `kept` has the converted volumes, if they were not deleted. */
 function warnOfUndo({ context }: Run, incoming: VolumeSet, kept: VolumeSet | undefined): void {
   const undone = `the ${incoming.migration ? 'migration' : 'upgrade'} is undone: ${referenceTo(typed(replacedIn(incoming)))} has its former image and volumes`;
-  if (kept === undefined) return void context.warn(undone);
+  if (kept === undefined) return void context.warn('unfinished', undone);
   context.warn(
+    'unfinished',
     reason(
       'StrayWritesKept',
       { undone, kept: setName(kept), release: commandFor('release', kept) },

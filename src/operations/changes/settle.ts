@@ -50,9 +50,14 @@ export async function settle(run: Run, onceStarted?: () => Promise<void>): Promi
   for (const each of journal.state.created.toReversed()) {
     const why = await whyLastCopy(run, each);
     if (why !== undefined)
-      context.warn(`claim ${each.name} is kept, because ${why}. It may be incomplete. Delete it if you do not need it`);
+      context.warn(
+        'left-behind',
+        `claim ${each.name} is kept, because ${why}. It may be incomplete. Delete it if you do not need it`,
+      );
     else if (await deleteIfMarked(context, each, journal.state.token))
-      await untilCleanedUp(context, each.target, each.name).catch((error: Error) => context.warn(error.message));
+      await untilCleanedUp(context, each.target, each.name).catch((error: Error) =>
+        context.warn('left-behind', error.message),
+      );
   }
   await endDisruption(run);
 }

@@ -214,7 +214,8 @@ async function plan(
   if (begun !== undefined) {
     const first =
       begun.backup === undefined ? 'took none either' : `saved ${begun.backup}; check that you still have it`;
-    if (options.store !== false) run.context.warn(`a resumed upgrade takes no backup. The first run ${first}`);
+    if (options.store !== false)
+      run.context.warn('next-step', `a resumed upgrade takes no backup. The first run ${first}`);
     const risks = [wayBackRisk(isReversible, begun.backup !== undefined && !isPartial, rules)];
     return { ...inSequence(rolling, { steps: [], risks }), back, target };
   }

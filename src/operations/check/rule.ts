@@ -40,6 +40,11 @@ interface Declaration extends Metadata {
    * Set if the check predicts that pods fail to start. A Ready pod of the current template disproves the prediction.
    */
   readonly predictsStartFailure?: true;
+  /**
+   * Set if the check finds data that a restart deletes. A Secret or ConfigMap that was not read then does not lower the
+   * severity, because it would pass every workload that takes its password through `envFrom`.
+   */
+  readonly predictsLoss?: true;
   find(target: Target): Result | null;
 }
 
@@ -118,7 +123,10 @@ export function check(declared: Declaration): Check {
         (found, source) => found ?? OVERRIDES[source](target, declared),
         result.caveat,
       );
-      return { ...withCaveat(result.severity ?? severity, result.says, caveat), rule, ways: result.ways ?? [] };
+      const found = result.severity ?? severity;
+      const keepsSeverity = declared.predictsLoss && caveat?.kind === 'EnvFrom';
+      const ways = result.ways ?? [];
+      return { ...withCaveat(found, result.says, caveat), ...(keepsSeverity && { severity: found }), rule, ways };
     },
   });
   return { ...asCause, severity, summary, rule };

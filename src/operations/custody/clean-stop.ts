@@ -49,7 +49,7 @@ export const needsSaving = (profile: DataProfile | undefined, report: MemberFact
 function unlessAccepted(context: Context, loss: string, advice: string): void {
   if (!context.accepted?.includes('volatile-data'))
     throw new OperationError(`${loss}. ${advice}, pass ${flagFor('volatile-data')}`);
-  context.warn(loss);
+  context.warn('accepted', loss);
 }
 
 /** Handles `MemberStop.loss` for data that is still needed. @throws OperationError unless the user has accepted it */

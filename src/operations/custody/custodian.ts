@@ -179,10 +179,11 @@ export async function recordReplacing(
   const name = nameOf(subject.workload);
   if (typeof history === 'string')
     context.warn(
+      'guarded',
       `it is not known whether data was lost (${history}), so releasing any kept volumes will need --accept only-copy`,
     );
   else if (recordsLoss(history))
-    context.warn(`${name} had lost data, so releasing any kept volumes will need --accept only-copy`);
+    context.warn('guarded', `${name} had lost data, so releasing any kept volumes will need --accept only-copy`);
 }
 
 /** Records that the data which the user chose is serving. With `endsLosses`, it has replaced the data that had any. */
@@ -199,6 +200,7 @@ export async function recordReplaced(context: Context, subject: Subject, { endsL
   context.signal.throwIfAborted();
   if (failure)
     context.warn(
+      'guarded',
       `the identity of the data could not be recorded (${failure}), so releasing kept volumes will need --accept only-copy`,
     );
 }
@@ -221,7 +223,8 @@ export async function returnLosses(context: Context, subject: Subject): Promise<
     await context.client.patch({ ...DATA_POLICIES, namespace }, nameOf(policy), 'merge', { status }, 'status');
     await updateLedger(context, placeOf(subject), (latest) => withDelegated(latest, volumes, losses));
   } catch (error) {
-    context.warn(
+    context.harm(
+      'lost-data',
       `${nameOf(workload)} had lost data on these volumes, and its DataPolicy could not be told (${(error as Error).message}). Copy the members' files before any of them restarts`,
     );
   }

@@ -189,6 +189,7 @@ export class Journal<State extends JournalState> {
       this.#isDenied = isStatus(error, 'Forbidden');
       if (this.#isDenied)
         return warn(
+          'fallback',
           `if this ${this.#key.operation} is killed, the next one cannot resume it or clean up: ${(error as Error).message}`,
         );
       if (!isStatus(error, 'AlreadyExists') && !isStatus(error, 'Conflict')) throw error;
@@ -280,6 +281,7 @@ export class Journal<State extends JournalState> {
       // A journal that is kept expires by itself.
       if (!keep)
         this.#context.warn(
+          'left-behind',
           `the lock ${this.#name} could not be removed (${message}). Run this command again to remove it`,
         );
     });

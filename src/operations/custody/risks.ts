@@ -95,8 +95,8 @@ export const RISKS = {
     commands: '`upgrade`, `migrate`, `volumes use`',
   },
   'locked-accounts': {
-    harm: 'Some accounts can no longer log in, such as those of MySQL that use `mysql_native_password`.',
-    commands: '`upgrade`, `migrate`',
+    harm: 'Some clients can no longer log in, such as those that keep an old password, or accounts of MySQL that use `mysql_native_password`.',
+    commands: '`rotate`, `upgrade`, `migrate`',
   },
   'unsupported-upgrade': {
     harm: "The upgrade breaks a rule of the database's vendor. It may stop halfway with no way back, or leave data without replicas.",
@@ -155,6 +155,12 @@ export const flagFor = (id: RiskId): string => `--accept ${id}`;
 export function refuseUnlessAccepted(context: Pick<Context, 'accepted' | 'warn'>, id: RiskId, harm: string): void {
   if (!context.accepted?.includes(id)) throw new OperationError(`${harm}. To go on anyway, pass ${flagFor(id)}`);
   context.warn('accepted', harm);
+}
+
+/** Reports that a backup is incomplete. It is stored anyway, because that is better than none. */
+export function reportPartial(context: Pick<Context, 'accepted' | 'warn' | 'harm'>, lack: string): void {
+  if (context.accepted?.includes('partial-backup')) context.warn('accepted', lack);
+  else context.harm('lost-data', `${lack}. If that is expected, pass ${flagFor('partial-backup')}`);
 }
 
 /** The flag that accepted a risk before `--accept` existed, such as `--allow-downtime`. */

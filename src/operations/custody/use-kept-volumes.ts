@@ -61,20 +61,21 @@ async function checkReplicas(context: Context, { namespace, workload }: VolumeSe
     );
 }
 
-/** @throws OperationError if older data would leave a gap in logical replication. A leader that is down only gets a warning. */
-async function checkSharedPositions(context: Context, set: StatefulSet): Promise<void> {
+/** The streams of logical replication, as far as the members answer. None if the user has accepted a gap in them. */
+async function sharedPositionsOf(context: Context, set: StatefulSet): Promise<readonly string[]> {
   const { profile } = await workloadOf(context, set);
   const command = migrationOf(profile?.name)?.sharedPositions;
-  if (profile === undefined || command === undefined || context.accepted?.includes('replication-progress')) return;
+  if (profile === undefined || command === undefined || context.accepted?.includes('replication-progress')) return [];
   const session = await clusterAccess(context, set, profile).session();
   const answers = await Promise.allSettled(session.members.map((each) => session.exec(each, command)));
   const printed = answers.flatMap((each) => (each.status === 'fulfilled' ? each.value : []));
-  const streams = [...new Set(printed.flatMap((each) => each.split('\n')).filter(Boolean))];
-  if (printed.length === 0)
-    context.warn(
-      'no member could be asked about logical replication. If it uses any, both ends have to be synchronized again',
-    );
-  else if (streams.length > 0)
+  return [...new Set(printed.flatMap((each) => each.split('\n')).filter(Boolean))];
+}
+
+/** @throws OperationError if older data would leave a gap in logical replication */
+async function checkSharedPositions(context: Context, set: StatefulSet): Promise<void> {
+  const streams = await sharedPositionsOf(context, set);
+  if (streams.length > 0)
     throw new OperationError(
       `nothing was changed: the other end of ${listed(streams)} has moved on since these volumes were in service, so the two would differ for good. To go back, and synchronize them again yourself, pass ${flagFor('replication-progress')}`,
     );
@@ -86,6 +87,7 @@ async function checkOtherSide(context: Context, set: VolumeSet): Promise<void> {
   const rival = name === nameOf(set.workload) ? undefined : await unfinishedWork(context, set.namespace, name);
   if (rival !== undefined) throw new OperationError(`nothing was changed: ${rival}`);
   context.warn(
+    'next-step',
     reason(
       'ManifestsDiffer',
       { subject: referenceTo(typed(set.workload)), fields: ['manifests'], command: 'perdure migrate' },
@@ -127,7 +129,7 @@ async function checkUse(
   if (danger !== undefined) {
     // During an unfinished swap the workload is down, and a refusal would leave it down. In that case, only warn.
     if (!isUnfinished) throw new OperationError(`nothing was changed: ${danger}`);
-    context.warn(danger);
+    context.harm('lost-data', danger);
   }
   const volatile = context.accepted?.includes('volatile-data')
     ? undefined
@@ -138,7 +140,7 @@ async function checkUse(
       throw new OperationError(
         `nothing was changed: ${loss}. Take a backup first: perdure backup ${workload} STORE -n ${set.namespace}. Then pass ${flagFor('volatile-data')}`,
       );
-    context.warn(loss);
+    context.harm('lost-data', loss);
   }
   if (!accepts(options, 'replica-data') && !isUnfinished) await checkReplicas(context, inService);
   const current = isUnfinished ? null : await liveVersionOf(context, set.namespace, inService.workload);
@@ -202,7 +204,7 @@ async function putIntoService({ context, set, sets, takeOver, commit }: Locked, 
   commit();
   await (isUndo ? returnReplicaSets : startReplicaSets)(context, namespace, workload);
   await warnOfNewerSecrets(context, typed(set.workload), set.createdAt);
-  if (set.memoryCopy !== undefined) context.warn(memoryHint(set.memoryCopy));
+  if (set.memoryCopy !== undefined) context.warn('next-step', memoryHint(set.memoryCopy));
   return kept;
 }
 
@@ -226,7 +228,7 @@ export async function useWorkloadVolumes(options: UseVolumesOptions, given: Oper
     (await context.client.get<Deployment>({ ...DEPLOYMENTS, namespace }, lock.workload));
   const workload = referenceTo(typed(manifest));
   if (manifest.spec.replicas === 0)
-    context.warn(`${workload} is scaled to 0, as it was when these volumes were replaced`);
+    context.note(`${workload} is scaled to 0, as it was when these volumes were replaced`);
   else await withSwapLock(context, lock, null, (within) => confirmUse(within, options, manifest, kept));
   return { workload, ...(kept && { kept: setName(kept) }), warnings: context.warnings };
 }
@@ -245,9 +247,14 @@ async function confirmUse(
     throw new OperationError(
       `${workload} has the volumes ${name} again, but ${shortfall.why}. See: perdure why ${workload} -n ${namespace}${kept ? `\nTo return to the other volumes: ${commandFor('use', kept)}` : ''}`,
     );
-  if (shortfall !== undefined) context.warn(`${shortfall.why} yet. See: perdure why ${workload} -n ${namespace}`);
+  if (shortfall !== undefined)
+    context.warn('next-step', `${shortfall.why} yet. See: perdure why ${workload} -n ${namespace}`);
   await checkSideServes(context, namespace, manifest);
   await recordReplaced(context, { namespace, workload: manifest });
+  // A database that was down could not be asked beforehand.
+  const streams = kept === undefined ? [] : await sharedPositionsOf(context, typed(manifest));
+  if (streams.length > 0)
+    context.harm('wrong-result', `the other end of ${listed(streams)} may have moved on. Synchronize both ends again`);
   const live = await liveVersionOf(context, namespace, manifest);
   if (live !== null) await warnOfRejectedPasswords(context, await workloadOf(context, typed(live)));
 }

@@ -1,6 +1,6 @@
 // The interface for backup drivers, which coordinate a backup across members. A database needs a driver if it has no
 // single leader to copy, or if its data is restored through its running servers.
-import { OperationError } from '../base/context.ts';
+import { type Messages, OperationError } from '../base/context.ts';
 import type { SetDataFacts } from '../base/member-facts.ts';
 import type { StatefulSet } from '../base/observed.ts';
 import type { BackupProfile, Command } from './backup-profile.ts';
@@ -17,7 +17,7 @@ export type Values = Readonly<Record<string, string | number>>;
 export type CountRow = readonly string[];
 
 /** Access to the running members. Unlike in a `Session`, commands have no time limit. */
-export interface ClusterAccess {
+export interface ClusterAccess extends Messages {
   readonly set: StatefulSet;
   /** The database's other StatefulSets (see `spansSets`). In every list of members, those of `set` come first. */
   readonly partners: readonly StatefulSet[];
@@ -35,7 +35,6 @@ export interface ClusterAccess {
    */
   until(what: string, isDone: () => Promise<boolean>, withinMs: number): Promise<void>;
   progress(text: string): void;
-  warn(text: string): void;
 }
 
 export interface SaveAccess extends ClusterAccess {
@@ -75,6 +74,8 @@ export interface Saved<Index> {
   readonly isConsistent: boolean;
   /** The row or key counts of the source. Omit them only if counts are not wanted. */
   readonly counts?: readonly CountRow[] | undefined;
+  /** Present if the backup lacks data that the source has now. The user then has to accept that. */
+  readonly lack?: string | undefined;
   /**
    * The data that the backup leaves out. `altered` marks data that a restore would change or drop. If any entry is
    * marked `altered`, the backup never counts as verified.

@@ -74,6 +74,8 @@ export interface DumpDriver {
 }
 
 export interface MigrationDriver {
+  /** Matches the settings whose value changes what a query returns or stores. */
+  readonly resultSettings: RegExp;
   readonly describe: Command;
   /** Logs in over the network with $PERDURE_PASSWORD, and prints `accepted` or `rejected`. Fails if no server answers. */
   logIn(user: string, address: string): Command;

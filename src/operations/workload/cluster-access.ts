@@ -46,12 +46,14 @@ export function clusterAccess(
   profile: DataProfile,
   partners: readonly StatefulSet[] = [],
 ): ClusterAccess {
-  const { clock, signal, warn } = context;
+  const { clock, signal, note, warn, harm } = context;
   const current = (): Promise<DatabaseAccess> => databaseAccess(context, set, profile, partners);
   return {
     set,
     partners,
+    note,
     warn,
+    harm,
     session: async () => openSession(await current(), 'action'),
     facts: async () =>
       unlessCancelled(

@@ -75,7 +75,8 @@ export async function readShardedPartners(
   const sharding = shardingOf(profile);
   const sharded = await isSharded(context, set, profile);
   if (sharded === null)
-    context.warn(
+    context.harm(
+      'lost-data',
       `no member reports whether sts/${nameOf(set)} is a shard. If it is, the backup lacks the other shards`,
     );
   if (sharding === undefined || !sharded) return null;

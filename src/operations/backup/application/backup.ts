@@ -10,6 +10,7 @@ import {
 import type { StatefulSet } from '../../base/observed.ts';
 import { lastingUid } from '../../base/set-identity.ts';
 import { listed, shellQuote } from '../../base/text.ts';
+import { accepting } from '../../custody/risks.ts';
 import { hasOwnBackup } from '../../databases/profile.ts';
 import { claimsFor } from '../../workload/claims.ts';
 import { type Workload, workloadOf } from '../../workload/database.ts';
@@ -59,7 +60,7 @@ interface SavedPart {
  * @throws OperationError
  */
 export function backupApplication(options: ApplicationOptions, given: OperationContext): Promise<BackupResult> {
-  const context = lending(contextOf(given, options));
+  const context = accepting(lending(contextOf(given, options)), options);
   return takeBackup(context, options, () => findApplication(context, options));
 }
 
@@ -152,11 +153,15 @@ async function saveSharedClaims(context: Context, parts: readonly SavedPart[], o
     try {
       copies.push({ ...part, backup: await saveClaims(context, workload, { ...order, name, savedClaims }, 'backup') });
       context.warn(
+        'next-step',
         `a restore of the application leaves out ${what}. They are saved separately: perdure restore ${shellQuote(order.destination.store.address(name))} --path PATH --to DIRECTORY`,
       );
     } catch (error) {
       context.signal.throwIfAborted();
-      context.warn(`this backup lacks ${what}: ${(error as Error).message}. Give each workload its own claim`);
+      context.harm(
+        'lost-data',
+        `this backup lacks ${what}: ${(error as Error).message}. Give each workload its own claim`,
+      );
     }
   }
   return copies;

@@ -115,7 +115,9 @@ export async function mountStore(context: Context, place: ClaimPlace, options: S
     const activeDeadlineSeconds = LEASE_SECONDS + Math.ceil((clock.monotonic() - began) / 1000);
     client
       .patch(jobs, job.metadata.name ?? '', 'merge', { spec: { activeDeadlineSeconds } })
-      .catch(({ message }: Error) => context.warn(`the pod that mounts ${address} may end early: ${message}`));
+      .catch(({ message }: Error) =>
+        context.warn('fallback', `the pod that mounts ${address} may end early: ${message}`),
+      );
     timer = clock.setTimer(RENEW_MS, renew);
   };
   let timer = clock.setTimer(RENEW_MS, renew);

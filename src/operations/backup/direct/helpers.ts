@@ -91,6 +91,8 @@ export class Helpers {
     await Promise.allSettled(this.#started.values());
     this.#started.clear();
     for (const cleanUp of this.#cleanUps.splice(0))
-      await cleanUp().catch(({ message }: Error) => this.#context.warn(`a helper pod may be left behind: ${message}`));
+      await cleanUp().catch(({ message }: Error) =>
+        this.#context.warn('left-behind', `a helper pod may be left behind: ${message}`),
+      );
   }
 }

@@ -1,5 +1,5 @@
 // Measures the source at the end of a log piece, so that a restore has something to compare the replayed data with.
-import type { Context } from '../../base/context.ts';
+import { type Context, SILENT } from '../../base/context.ts';
 import { containerFor } from '../../members/index.ts';
 import { surveyOf } from '../../workload/survey.ts';
 import { rowsOf } from '../../workload/transfer/member.ts';
@@ -46,10 +46,10 @@ export async function beginMeasuring(
   isCheap: boolean,
 ): Promise<FinishMeasuring> {
   if (!(measure ?? isCheap)) return async () => ({});
-  const measuring = measure ? context : { ...context, warn: () => {} };
+  const measuring = measure ? context : { ...context, ...SILENT };
   const failed = async ({ message }: Error): ReturnType<FinishMeasuring> => {
     context.signal.throwIfAborted();
-    measuring.warn(`the source could not be measured: ${message}`);
+    measuring.warn('fallback', `the source could not be measured: ${message}`);
     return { contents: { unknown: 'the source could not be measured' } };
   };
   return begin(measuring, source, valueChecksums || isCheap || source.commands.log?.isVerbatim === false).then(

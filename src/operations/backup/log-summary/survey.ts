@@ -83,7 +83,8 @@ export async function renewSummary(
     await slots.removeEarlier().catch(() => {});
     return { windows };
   } catch (error) {
-    if (!(error instanceof AccessDenied)) warn(`the summary of the log was not renewed: ${(error as Error).message}`);
+    if (!(error instanceof AccessDenied))
+      warn('fallback', `the summary of the log was not renewed: ${(error as Error).message}`);
     return {};
   }
 }

@@ -1,5 +1,6 @@
 import type { Context } from '../../base/context.ts';
 import { listed } from '../../base/text.ts';
+import { reportPartial } from '../../custody/risks.ts';
 import type { Survey } from '../../workload/survey.ts';
 import { rowsOf } from '../../workload/transfer/member.ts';
 import { CommandFailed } from '../../workload/transfer/transfer.ts';
@@ -16,7 +17,7 @@ export function surveyedContents(context: Context, survey: Survey | null): Conte
     ...(altered.length > 0 && { altered: listed(altered) }),
   };
   if (altered.length > 0)
-    context.warn(`this backup cannot be verified, because it does not preserve ${surveyed.altered}`);
+    reportPartial(context, `this backup cannot be verified, because it does not preserve ${surveyed.altered}`);
   return surveyed;
 }
 
@@ -24,7 +25,8 @@ export function countedContents(context: Context, rows: readonly (readonly strin
   const objects = countedIn(rows);
   const unread = objects.filter((each) => each.unread).map(({ name }) => name);
   if (unread.length > 0)
-    context.warn(
+    reportPartial(
+      context,
       `the source could not read ${listed(unread, 8)}. Unless that was only locked or closed to connections, it is corrupt, and so is this backup`,
     );
   return contentsOf(objects);
@@ -47,7 +49,10 @@ export async function recordContents(
   if (!counts) return async () => ({ ...surveyed, ...NOT_COUNTED });
   const unknown = (error: unknown): Contents => {
     if (!(error instanceof CommandFailed)) throw error;
-    context.warn(`a restore will have nothing to compare with, because the source could not be read: ${error.message}`);
+    context.harm(
+      'wrong-result',
+      `a restore will have nothing to compare with, because the source could not be read: ${error.message}`,
+    );
     return { ...surveyed, unknown: 'the source could not be read' };
   };
   const counted = (text: string): Contents => ({ ...surveyed, ...countedContents(context, rowsOf(text)) });

@@ -68,7 +68,7 @@ export async function planRetention(
       ? await newestOwn(context, store, subject, options)
       : { backup, workloads: latest?.workloads ?? [], isWhole: true };
     const plan = decideRetention(await readFacts(store, taken, await clusterTimeOf(context)), rules);
-    for (const warning of retentionWarnings(plan)) context.warn(warning);
+    for (const warning of retentionWarnings(plan)) context.warn('guarded', warning);
     return { ...plan, warnings: context.warnings };
   } catch (error) {
     return failedTo(context, `the retention of ${namespace}/${statefulSet} could not be planned`)(error);

@@ -41,7 +41,7 @@ export async function whileReading<T>(
       drafts.push(draft);
       await draft.write('data', Readable.from([Buffer.from(`${backup.metadata.name}\n`)]));
     } catch {
-      warn(`${store.address('')} cannot be written, so retention will not wait for this restore`);
+      warn('fallback', `${store.address('')} cannot be written, so retention will not wait for this restore`);
     }
   };
   let marking = mark();

@@ -46,10 +46,10 @@ async function prepareSqlite(context: Context, mover: Mover, { name, volume }: C
   const limit: string | undefined = spec.containers[0].resources?.limits?.['ephemeral-storage'];
   try {
     for (const { path, why } of await copyDatabases(mover, volume, limit ? quantityValue(limit) : undefined))
-      context.warn(`the copy of SQLite database ${path} on claim ${name} may be torn, because ${why}`);
+      context.harm('wrong-result', `the copy of SQLite database ${path} on claim ${name} may be torn, because ${why}`);
   } catch (error) {
     if (!(error instanceof CommandFailed)) throw error;
-    context.warn(`the copy of any SQLite database on claim ${name} may be torn: ${error.message}`);
+    context.harm('wrong-result', `the copy of any SQLite database on claim ${name} may be torn: ${error.message}`);
   }
 }
 
@@ -57,7 +57,8 @@ async function prepareSqlite(context: Context, mover: Mover, { name, volume }: C
 async function warnOfSqlite(context: Context, mover: Mover, { name, volume }: Claim): Promise<void> {
   const found = (await checkDatabases(mover, volume, 'list')).filter(({ verdict }) => verdict === 'no-sqlite');
   for (const { path } of found)
-    context.warn(
+    context.harm(
+      'wrong-result',
       `the copy of SQLite database ${path.slice(volume.length + 1)} on claim ${name} may be torn, because restic reads it while it is in use. Use snapshots, a hook or another kind of store`,
     );
 }
@@ -163,7 +164,10 @@ async function saveGroup(session: Session, plan: VolumePlan, group: Group, into:
   });
   if (isQuiesced)
     for (const claim of joined)
-      context.warn(`the copy of claim ${claim.name} is not application-consistent, because another pod mounted it`);
+      context.harm(
+        'wrong-result',
+        `the copy of claim ${claim.name} is not application-consistent, because another pod mounted it`,
+      );
   if (clones.size > 0) {
     for (const [{ claim }, clone] of clones)
       await claimFromSnapshot(session, claim, clone).catch((error: unknown) => {
@@ -209,7 +213,7 @@ export async function saveVolumes(session: Session, plan: VolumePlan, into: Into
   for (const group of plan.groups) {
     const copies = await saveGroup(session, plan, group, into).catch(async (error: unknown) => {
       if (!(error instanceof SnapshotRejected) || plan.options.snapshots === 'require') throw error;
-      session.context.warn(`no snapshots are used for ${group.name}: ${error.message}`);
+      session.context.warn('fallback', `no snapshots are used for ${group.name}: ${error.message}`);
       await session.cleanUp();
       return saveGroup(session, { ...plan, snapshotClasses: new Map() }, group, into);
     });

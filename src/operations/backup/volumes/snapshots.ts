@@ -32,7 +32,7 @@ function rejected(error: unknown): never {
  */
 export async function snapshotClassFinder({ client, warn }: Context) {
   const unreadable = (error: unknown): null => {
-    if (isStatus(error, 'Forbidden')) warn(`no snapshots are used: ${(error as Error).message}`);
+    if (isStatus(error, 'Forbidden')) warn('fallback', `no snapshots are used: ${(error as Error).message}`);
     else if (!isMissing(error)) throw error;
     return null;
   };
@@ -47,7 +47,10 @@ export async function snapshotClassFinder({ client, warn }: Context) {
     const own = classes.filter(({ driver }) => driver === (volume?.spec.csi?.driver ?? provisioner));
     const usable = own.filter(({ deletionPolicy }) => deletionPolicy === 'Delete');
     if (own.length > 0 && usable.length === 0)
-      warn(`VolumeSnapshotClass ${own[0]!.metadata.name} is not used, because its deletionPolicy is Retain`);
+      warn(
+        'fallback',
+        `VolumeSnapshotClass ${own[0]!.metadata.name} is not used, because its deletionPolicy is Retain`,
+      );
     return (usable.find(({ metadata }) => metadata.annotations?.[IS_DEFAULT] === 'true') ?? usable[0])?.metadata.name;
   };
 }

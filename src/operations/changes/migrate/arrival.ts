@@ -103,7 +103,7 @@ export async function confirmArrival(run: MigrationRun, kept: VolumeSet): Promis
   const shortfall = await confirmServing(context, typed(workload));
   const advice = `See: perdure why ${successorText(kept)} -n ${namespace}`;
   if (shortfall !== undefined && !shortfall.isStarting) throw new OperationError(`${shortfall.why}. ${advice}`);
-  if (shortfall !== undefined) context.warn(`${shortfall.why} yet. ${advice}`);
+  if (shortfall !== undefined) context.warn('next-step', `${shortfall.why} yet. ${advice}`);
   const set = typed((await liveVersionOf(context, namespace, workload)) ?? workload);
   if (!hasSameLayout(set, workload))
     throw new OperationError(`another client has applied other manifests to ${referenceTo(set)}. ${advice}`);
@@ -121,7 +121,8 @@ export async function confirmArrival(run: MigrationRun, kept: VolumeSet): Promis
       afterMigration(ledger, now, former, volumeNames(kept)),
     );
   } else
-    context.warn(
+    context.harm(
+      'wrong-result',
       `the volume, databases, accounts or number of keys of ${referenceTo(set)} have changed since it was compared. Check that you or your clients did that. Releasing ${setName(kept)} will need ${flagFor('only-copy')}`,
     );
   await resumeBackups(context, [{ namespace, set }], { wereLost: false });

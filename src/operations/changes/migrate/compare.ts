@@ -65,6 +65,12 @@ export const differencesOf = (source: Facts, target: Facts): readonly Difference
     return to === undefined || to === from ? [] : { setting, from, to };
   });
 
+const UTC = /^(Etc\/)?(UTC|GMT|Universal|Zulu)$|^[+-]00:00$/i;
+
+/** The differences that clients would see in their results. Servers have several names for UTC. */
+export const changingResults = (differences: readonly Difference[], settings: RegExp): readonly Difference[] =>
+  differences.filter(({ setting, from, to }) => settings.test(setting) && !(UTC.test(from) && UTC.test(to)));
+
 /**
  * Predicts the new server's settings from a rehearsal. A restore test turns some off in its copy, and the `migrated` copy
  * inherits that. Those have the values of the new manifests alone, as seen in the `empty` server.

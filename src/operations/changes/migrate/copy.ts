@@ -121,6 +121,7 @@ export async function withDirectoryCopy<T>(
         ]);
         if (others !== '')
           context.warn(
+            'guarded',
             `claim ${old.claim} also has ${listed(others.trim().split('\n'))}, outside the data directory. That is not migrated, so releasing the old volume will need ${flagFor('only-copy')}`,
           );
         await stopMovers(true);

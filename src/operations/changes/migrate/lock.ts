@@ -39,7 +39,7 @@ export async function whileLocked<T>(
       await settle({ ...run, context: uncancellable(context) }).then(
         () => journal.release(false),
         ({ message }: Error) =>
-          context.warn(`the last step is half done (${message}). To finish it: ${journal.state.command}`),
+          context.warn('unfinished', `the last step is half done (${message}). To finish it: ${journal.state.command}`),
       );
     }
     throw error;

@@ -1,7 +1,7 @@
 // Restores the backup as a restore test does, and migrates that copy with the same code as the real database.
 
 import { PERSISTENT_VOLUMES } from '../../../client/resources.ts';
-import { type Context, OperationError, uncancellable } from '../../base/context.ts';
+import { type Context, OperationError, SILENT, uncancellable } from '../../base/context.ts';
 import { claimsIn, volumeOf } from '../../custody/swap/rebind.ts';
 import { liveVersionOf, nameOf } from '../../workload/objects.ts';
 import { asDetail, planTest, runTest } from '../upgrade/rehearse.ts';
@@ -36,7 +36,7 @@ export async function rehearse(run: MigrationRun, source: Source, method: Method
   let result: Rehearsal | undefined;
   const migrateCopy = async (): Promise<void> => {
     // Its warnings would name objects that are about to be deleted. The restore holds the lock under the workload's name.
-    const context = { ...run.context, report: asDetail(run.context), warn() {} };
+    const context = { ...run.context, report: asDetail(run.context), ...SILENT };
     const within = newRun(
       context,
       { ...run.options, namespace, name: `${run.options.name}-rehearsal` },

@@ -81,5 +81,5 @@ export async function protectOtherData(run: Run, source: Source, outgoing: Volum
   if (claims.length === 0) return;
   const bindings = outgoing.bindings.filter(({ claim }) => claims.includes(nameOf(claim)));
   await updateLedger(context, placeOf(outgoing), (ledger) => withStates(ledger, volumeNames({ bindings }), 'unique'));
-  context.warn(noFollowerOn(claims));
+  context.warn('guarded', noFollowerOn(claims));
 }

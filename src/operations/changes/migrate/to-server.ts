@@ -80,7 +80,7 @@ const discard = (context: Context, { member, driver }: ExternalServer): Promise<
   containerAt(uncancellable(context), member.place, async (command) => ({ command, secrets: {} }))
     .run(driver.discard(''))
     .catch(({ message }: Error) =>
-      context.warn(`${member.name} may keep a part of the load until the next run: ${message}`),
+      context.warn('unfinished', `${member.name} may keep a part of the load until the next run: ${message}`),
     );
 
 /**
@@ -168,9 +168,9 @@ export async function toServer(run: MigrationRun, source: Source, service: strin
         // Once its claim is renamed, no other pod can start on the source's files.
         const kept = await swapVolumes(context, swap);
         const { identity, notes } = await load(within, source, parkedName(nameOf(source.claim), kept.id), server);
-        for (const note of notes) context.warn(note);
+        for (const note of notes) context.warn('next-step', note);
         await within.journal.save({ phase: 'prepared', cutOver: { id, identity, copied: { digests: {} } } });
-        for (const note of (await ask(server.member, server.driver.open)).note) context.warn(note);
+        for (const note of (await ask(server.member, server.driver.open)).note) context.warn('next-step', note);
       } catch (error) {
         if (within.journal.isHeld)
           await settle({ ...within, context: uncancellable(context) }).then(() => discard(context, server));

@@ -63,7 +63,7 @@ export async function compareWithLeader(run: Run, seeder: Seeder, name: string):
     if (differing.length > 0) continue;
     const inexact = [...measured[0]].flatMap(([table, values]) => (values === '' ? table : []));
     if (inexact.length > 0)
-      context.warn(
+      context.note(
         `these tables have no snapshots, so they were compared only as they were loaded: ${listed(inexact)}`,
       );
     return untilHealthy(run, name);

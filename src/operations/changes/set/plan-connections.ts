@@ -8,7 +8,7 @@ import { referencesOf } from '../../base/facts/references.ts';
 import { selects } from '../../base/facts/selects.ts';
 import type { Pod } from '../../base/observed.ts';
 import { nullIfMissing, readAll, unlessForbidden } from '../../base/reads.ts';
-import { accepts, flagFor } from '../../custody/risks.ts';
+import { accepts, flagFor, refuseUnlessAccepted } from '../../custody/risks.ts';
 import { nameOf } from '../../workload/objects.ts';
 import { inSequence, NO_WORK, type Run, refuse, type Work } from '../change.ts';
 import type { View } from '../gate/view.ts';
@@ -51,7 +51,11 @@ async function planRoutes(run: Run, view: View, wanted: KubeObject, { services, 
     .list<KubeObject>({ ...NETWORK_POLICIES, namespace: options.namespace })
     .catch(unlessForbidden);
   if (policies === null)
-    context.warn('you may not list NetworkPolicies, so it is not known whether they allow the new pods');
+    refuseUnlessAccepted(
+      context,
+      'broken-connections',
+      'you may not list NetworkPolicies, so it is not known whether they allow the new pods',
+    );
   const clients = others.map((pod) => ({ name: nameOf(pod), before: endpointOf(pod) }));
   const isolated = whyIsolated(policies?.items ?? [], members, clients);
   const risks = [...brokenServices(services, members), ...(isolated ? [isolated] : [])];

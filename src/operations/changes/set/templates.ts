@@ -34,6 +34,7 @@ export async function planTemplates(
   const obstacle = whyNotReplaceable(set) ?? (busy?.reason === 'StatefulSetNotObserved' ? undefined : busy?.message);
   if (obstacle !== undefined) {
     run.context.warn(
+      'next-step',
       reason(
         'ManifestsDiffer',
         {

@@ -161,5 +161,5 @@ export async function giveUp(given: Run, planned: View, target: Target, isCancel
       `The update strategy stays OnDelete, so helm upgrade restarts no pod, but a pod that is deleted gets ${target.image}`,
     ),
   };
-  run.context.warn(messages[await end(run, planned, target, rollout, isCancelled)]);
+  run.context.warn('unfinished', messages[await end(run, planned, target, rollout, isCancelled)]);
 }

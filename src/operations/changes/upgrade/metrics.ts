@@ -9,7 +9,7 @@ import { timeoutOf, waitUntil } from '../wait.ts';
 export async function untilMetricsPass(run: Run): Promise<void> {
   const { analysis, soakMs, paused } = (await look(run, { query: false })).snapshot.spec;
   if (analysis === undefined) return;
-  if (paused) return run.context.warn('the DataPolicy is paused, so it judges no metrics');
+  if (paused) return run.context.note('the DataPolicy is paused, so it judges no metrics');
   const obstacle = async (): Promise<string | null> => {
     const { snapshot } = await look(run, { query: false });
     if (snapshot.spec.paused) return 'the DataPolicy was paused before its verdict';

@@ -12,8 +12,10 @@ import type { DatabaseRun, Run as Restore } from '../../backup/restore/run.ts';
 import { restoredMember } from '../../backup/restore/start.ts';
 import type { Step as RestoreStep } from '../../backup/restore/steps.ts';
 import type { BackupStore } from '../../backup/stores/store.ts';
-import { type Context, failedTo, OperationError, type Progress } from '../../base/context.ts';
+import { type Context, failedTo, forward, OperationError, type Progress } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';
+import { isHarm } from '../../base/warning.ts';
+import { refuseUnlessAccepted } from '../../custody/risks.ts';
 import { backupMethodOf } from '../../databases/backup-methods.ts';
 import { storesPeers } from '../../databases/file-copies.ts';
 import { compare } from '../../databases/upgrade-paths.ts';
@@ -26,6 +28,7 @@ import type { Run, Step, Work } from '../change.ts';
 import type { View } from '../gate/view.ts';
 import { finalize } from './finalize.ts';
 import type { UpgradeOptions } from './options.ts';
+import { checkTaggedVersion } from './rolling.ts';
 
 type Safeguards = Omit<UpgradeOptions, 'image'> & { readonly kind?: WorkloadKind | undefined };
 
@@ -43,17 +46,18 @@ interface Rehearsal {
 export const asDetail =
   (context: Context) =>
   (progress: Progress): void => {
-    if (progress.kind === 'warning') context.warn(progress.message);
+    if (progress.kind === 'warning') forward(context, progress);
     else context.report(progress.kind === 'step' ? { kind: 'waiting', reason: progress.description } : progress);
   };
 
-async function finalizeCopy({ context, target }: Restore, series: string | undefined): Promise<void> {
+async function finalizeCopy({ context, target }: Restore, image: string, series: string | undefined): Promise<void> {
   const { namespace, profile, commands } = target;
   if (profile === undefined || commands === undefined || series === undefined) return;
   const set = typed(await context.client.get({ ...STATEFUL_SETS, namespace }, target.set.metadata.name ?? ''));
   const { version } = (await findLeader(context, set, profile)).facts;
   if (version === null || compare(version, series) !== 0)
     throw new OperationError(`the image runs version ${version ?? 'unknown'}, not ${series}`);
+  checkTaggedVersion('the copy', version, { image, series });
   await finalize(context, [set], profile, series);
 }
 
@@ -113,13 +117,14 @@ async function rehearse(run: Run, options: UpgradeOptions, rehearsal: Rehearsal)
     name: 'finalize',
     description: "check the copy's version",
     async run(restore) {
-      await finalizeCopy(restore, series);
+      await finalizeCopy(restore, options.image, series);
       await repair?.(restoredMember(restore as DatabaseRun));
     },
   };
   const starting = plan.starting.flatMap((step) => (step.name === 'start' ? [upgrade, step, confirm] : step));
   const { evidence } = await runTest({ ...plan, starting, run: { ...plan.run, isConverted: convert !== undefined } });
-  if (evidence === 'none') run.context.warn('the upgraded copy started, but its contents could not be checked');
+  if (evidence === 'none')
+    run.context.warn('fallback', 'the upgraded copy started, but its contents could not be checked');
 }
 
 export function backupStep(store: string | BackupStore, options: Safeguards, unchanged: string): Step {
@@ -129,12 +134,19 @@ export function backupStep(store: string | BackupStore, options: Safeguards, unc
     description: `back up to ${typeof store === 'string' ? store : store.address('')}`,
     async run({ context, journal }) {
       const order = { namespace, name, kind, store, keyFile, withSecrets, moverImage, pendingTimeoutMs };
-      const { path } = await backup(order, { ...context, onProgress: asDetail(context) }).catch(
+      const harms: string[] = [];
+      const onProgress = (progress: Progress): void => {
+        if (progress.kind === 'warning' && isHarm(progress.category)) harms.push(progress.message);
+        else asDetail(context)(progress);
+      };
+      const { path } = await backup({ ...order, accept: options.accept }, { ...context, onProgress }).catch(
         failedTo(
           context,
           `${unchanged}. Unless you run perdure backup yourself and pass --no-backup, it needs this backup`,
         ),
       );
+      for (const harm of harms)
+        refuseUnlessAccepted(context, 'partial-backup', `${unchanged}, because of its backup: ${harm}`);
       await journal.save({ backup: path });
     },
   };

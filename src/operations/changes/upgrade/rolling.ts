@@ -72,6 +72,13 @@ export function whyOtherVersion(name: string, snapshot: PolicySnapshot, { image,
   return `${name} runs version ${version} with ${image}, not ${series}`;
 }
 
+/** @throws OperationError if the image's tag names a release of the series, and the server is another one */
+export function checkTaggedVersion(subject: string, version: string, { image, series }: Target): void {
+  const tagged = versionIn(image);
+  if (series !== undefined && compare(tagged, series) === 0 && compare(version, tagged) !== 0)
+    throw new OperationError(`${subject} runs version ${version}, although the tag of ${image} says ${tagged}`);
+}
+
 /** @throws OperationError unless the member is healthy on the new version */
 export async function confirmUpgraded(run: Run, name: string, { image, series }: Target): Promise<void> {
   await untilHealthy(run, name);
@@ -83,9 +90,7 @@ export async function confirmUpgraded(run: Run, name: string, { image, series }:
     if (version === null) return `${name} does not respond`;
     const why = whyOtherVersion(name, view.snapshot, { image, series });
     if (why !== null) throw new OperationError(why);
-    const tagged = versionIn(image);
-    if (compare(tagged, series) === 0 && compare(version, tagged) !== 0)
-      run.context.warn(`${name} runs version ${version}, although the tag of ${image} says ${tagged}`);
+    checkTaggedVersion(name, version, { image, series });
     return null;
   });
 }

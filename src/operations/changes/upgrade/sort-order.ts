@@ -88,7 +88,10 @@ async function reindexPrimary(run: Run, { reindex }: SortOrder): Promise<void> {
   const [leader] = leadersOf(snapshot);
   if (leader === undefined) throw new OperationError('the indexes were not rebuilt, because no member is the primary');
   if (!facts.members.some(({ name }) => name === leader))
-    return run.context.warn(`these replicas may give wrong results until the StatefulSet of ${leader} is upgraded too`);
+    return run.context.warn(
+      'accepted',
+      `these replicas may give wrong results until the StatefulSet of ${leader} is upgraded too`,
+    );
   await memberOf(run.context, facts.set, profile!, leader)
     .run(reindex)
     .catch(failedTo(run.context, 'the indexes could not be rebuilt'));

@@ -144,7 +144,7 @@ export async function copyLive(context: Context, copy: Copy): Promise<readonly P
 /** Whether a mover can read all of a claim's files. Otherwise its copy does not supersede it, and this warns. */
 export async function isWhollyRead(context: Context, claim: string, { mover, path }: Side): Promise<boolean> {
   if ((await lostAndFound(mover, path)) !== 'unreadable') return true;
-  context.warn(`${unreadableText(claim)}. Releasing the old volume will need ${flagFor('only-copy')}`);
+  context.warn('guarded', `${unreadableText(claim)}. Releasing the old volume will need ${flagFor('only-copy')}`);
   return false;
 }
 

@@ -85,7 +85,7 @@ async function untilGrown(
       return `the storage driver has not expanded ${name} yet${detail(error)}${hint}`;
     }
     if (usersOf(name, await podsIn(context, options.namespace)).length === 0) {
-      context.warn(`no pod uses claim ${name}, so its file system grows when it is next mounted`);
+      context.note(`no pod uses claim ${name}, so its file system grows when it is next mounted`);
       return null;
     }
     const failure = error ?? (await nodeFailureOf(run, claim));
@@ -94,7 +94,7 @@ async function untilGrown(
       !hasRestarted &&
       (failure !== undefined || context.clock.monotonic() - pendingSince > ONLINE_MS)
     ) {
-      context.warn(`the file system of ${name} does not grow while it is mounted, so ${member} has to restart`);
+      context.note(`the file system of ${name} does not grow while it is mounted, so ${member} has to restart`);
       await restart(run, member, { cure: {} });
       hasRestarted = true;
     }

@@ -102,7 +102,10 @@ export async function restartOnVolumes(
     await recordUnreadyPod(run, kept).catch(() => {});
     // The old volumes are no further in the log.
     const wayBack = error instanceof Stranded ? '' : `; to go back: ${commandFor('use', kept)}`;
-    run.context.warn(`${member} has its new volumes. The old ones are kept as ${setName(kept)}${wayBack}`);
+    run.context.warn(
+      'unfinished',
+      `${member} has its new volumes. The old ones are kept as ${setName(kept)}${wayBack}`,
+    );
     throw error;
   });
 }

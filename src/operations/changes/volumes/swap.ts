@@ -98,7 +98,10 @@ export async function swapMember(
         : undefined,
   };
   if (outgoing.isRebuilt && !isSeeded && displaced.some(({ volume }) => volume?.reclaimPolicy === 'Retain'))
-    context.warn(`the old volumes of ${member} have the reclaim policy Retain. The new ones get that of their class`);
+    context.warn(
+      'next-step',
+      `the old volumes of ${member} have the reclaim policy Retain. The new ones get that of their class, so set it on them if you need it`,
+    );
   const incoming = { ...common, id, bindings: inheritingRetain(bindings, displaced) };
   await updateLedger(context, options, (ledger) => {
     const entering = keptAt === undefined ? ledger : withReturning(ledger, volumeNames(incoming));

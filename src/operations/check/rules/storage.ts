@@ -58,6 +58,7 @@ export const dataNotKept = check({
   summary: "The database's data is not on a persistent volume",
   rule: CLAIM_TEMPLATES,
   overriddenBy: ['admission'],
+  predictsLoss: true,
   find(target) {
     const { set, world, database, main } = target;
     const loss = dataLossOf(set, world);
@@ -86,6 +87,7 @@ export const dataBesideMount = check({
     source: 'Dockerfile VOLUME; hub.docker.com/_/postgres, PGDATA',
   },
   overriddenBy: ['admission'],
+  predictsLoss: true,
   find(target) {
     const loss = dataLossOf(target.set, target.world);
     if (loss?.misplaced === undefined) return null;

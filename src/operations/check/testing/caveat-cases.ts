@@ -35,7 +35,8 @@ const caveat = (kind: string) => ({ caveat: { kind } });
 export const CAVEAT_CASES: readonly CheckCase[] = [
   {
     check: 'data-beside-mount',
-    severity: 'risk',
+    // A predicted loss of data keeps its severity.
+    severity: 'warning',
     reason: 'ImageVolumeHidesMount',
     params: caveat('EnvFrom'),
     set: asContainer({

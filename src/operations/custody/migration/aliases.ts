@@ -109,12 +109,14 @@ export async function deleteAliases(context: Context, set: VolumeSet): Promise<v
     const isStillAlias = recorded !== undefined && chartOf(recorded) === chartOf(service);
     if (!isStillAlias || service.metadata.annotations?.[ALIAS_ANNOTATION] !== setName(set)) continue;
     const user = await podNaming(context, set.namespace, nameOf(service));
-    if (user === undefined) await deleteObject(context, services, service, underLock(context));
-    context.warn(
-      user === undefined
-        ? `Service ${nameOf(service)}, the database's former name, is deleted`
-        : `Service ${nameOf(service)} stays, because pod ${user} still names it. Delete it once no client does`,
-    );
+    if (user === undefined) {
+      await deleteObject(context, services, service, underLock(context));
+      context.note(`Service ${nameOf(service)}, the database's former name, is deleted`);
+    } else
+      context.warn(
+        'left-behind',
+        `Service ${nameOf(service)} stays, because pod ${user} still names it. Delete it once no client does`,
+      );
   }
 }
 

@@ -49,7 +49,8 @@ export async function holdClaimNames(
       )
       .catch((error: unknown) => {
         if (isRejection(error))
-          context.warn(
+          context.harm(
+            'wrong-result',
             `a pod that asks for claim ${metadata.name} could start empty, because its placeholder was rejected: ${error.message}`,
           );
         else if (!isStatus(error, 'AlreadyExists')) throw error;

@@ -58,6 +58,9 @@ export async function moveProtection(context: Context, namespace: string, migrat
   for (const [kind, move] of Object.entries({ DataPolicy: movePolicy, BackupSchedule: moveSchedules }))
     await move(context, namespace, migration).catch((error: unknown) => {
       if (!isRejection(error)) throw error;
-      context.warn(`any ${kind} still names the former workload (${error.message}). Change it yourself`);
+      context.harm(
+        'wrong-result',
+        `any ${kind} still names the former workload (${error.message}). Change it yourself`,
+      );
     });
 }

@@ -108,14 +108,14 @@ export async function closeExternal(context: Context, { namespace, migration, is
   await externalServer(context, namespace, external)
     .then(({ member, driver }) => member.run(driver.close))
     .then(
-      () => context.warn(`${server} keeps its data, but now admits only superusers`),
+      () => context.note(`${server} keeps its data, but now admits only superusers`),
       ({ message }: Error) => {
         context.signal.throwIfAborted();
         if (!context.accepted?.includes('later-writes'))
           throw new OperationError(
             `${server} could not be closed (${message}), so two databases could take writes. Run the command again once it answers, or keep clients away from it and pass ${flagFor('later-writes')}`,
           );
-        context.warn(`${server} could not be closed (${message}). Keep clients from writing to it`);
+        context.warn('accepted', `${server} could not be closed (${message}). Keep clients from writing to it`);
       },
     );
   await updateOrigins(context, namespace, external.service, () => []);

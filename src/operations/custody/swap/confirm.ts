@@ -19,9 +19,10 @@ const SERVING_MS = 5 * 60_000;
 const LISTENING_MS = 10_000;
 const [FIRST_POLL_MS, POLL_MS] = [200, 3000];
 
-export async function servicesIn({ client, warn }: Context, namespace: string): Promise<readonly Service[]> {
+export async function servicesIn({ client, harm }: Context, namespace: string): Promise<readonly Service[]> {
   const list = await readAll(client, 'Service', namespace).catch(unlessForbidden);
-  if (list === null) warn('you may not list Services, so it is not checked whether they reach the database');
+  if (list === null)
+    harm('wrong-result', 'you may not list Services, so it is not checked whether they reach the database');
   return list ?? [];
 }
 
@@ -85,7 +86,7 @@ async function warnOfClosedServices(context: Context, namespace: string, served:
     state = { ...state, listeners: await readListeners(context, podsBehindServices(state), state.listeners) };
     if (closedServices(state).length === 0 || context.clock.monotonic() > end) break;
   }
-  for (const warning of closedServices(state)) context.warn(warning);
+  for (const warning of closedServices(state)) context.harm('locked-out', warning);
 }
 
 /**

@@ -44,11 +44,15 @@ const differs = (subject: string, fields: readonly string[], command: string) =>
 /** Warns of the immutable fields that `withPresentFields` cannot keep, and of an image whose change a DataPolicy may refuse. */
 export function warnOfImmutableFields({ warn }: Context, older: StatefulSet, present: StatefulSet): void {
   const [then, now] = [older, present].map(({ spec }) => spec.template.spec.containers.map(({ image }) => image));
-  if (!isDeployment(older) && !deepEqual(then, now)) warn(differs(referenceTo(older), ['image'], 'perdure upgrade'));
+  if (!isDeployment(older) && !deepEqual(then, now))
+    warn('next-step', differs(referenceTo(older), ['image'], 'perdure upgrade'));
   const { spec } = withPresentFields(older, present);
   const fields = IMMUTABLE.filter((field) => !deepEqual(spec[field], present.spec[field]));
   if (fields.length > 0)
-    warn(differs(referenceTo(older), fields, isDeployment(older) ? 'kubectl replace --force' : 'perdure recreate'));
+    warn(
+      'next-step',
+      differs(referenceTo(older), fields, isDeployment(older) ? 'kubectl replace --force' : 'perdure recreate'),
+    );
 }
 
 const requestOf = ({ spec }: KubeObject): string => spec.resources.requests.storage;
@@ -61,8 +65,8 @@ export async function warnOfNamedClaims(context: Context, { namespace, workload,
     if (live === null) continue;
     const subject = `claim ${nameOf(claim)}`;
     if (live.spec.storageClassName !== claim.spec.storageClassName)
-      context.warn(differs(subject, ['class'], 'perdure move'));
+      context.warn('next-step', differs(subject, ['class'], 'perdure move'));
     if (compareQuantity(requestOf(live), requestOf(claim)) < 0)
-      context.warn(differs(subject, ['size'], 'perdure resize'));
+      context.warn('next-step', differs(subject, ['size'], 'perdure resize'));
   }
 }

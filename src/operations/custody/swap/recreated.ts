@@ -34,6 +34,7 @@ export async function saveIfRecreated(
   const data = { [key]: JSON.stringify(detached(current)) };
   await context.client.patch({ ...CONFIG_MAPS, namespace }, recordName(outgoing), 'merge', { data });
   context.warn(
+    'next-step',
     `${nameOf(current)} was recreated with another spec during the swap, which replaces it. Its manifest is saved for as long as ${setName(outgoing)} is kept: kubectl get configmap ${recordName(outgoing)} -n ${namespace} -o jsonpath='{.data.${key}}'`,
   );
 }
@@ -61,6 +62,7 @@ export async function saveChangedConfiguration(context: Context, { outgoing, inc
       ),
     );
     context.warn(
+      'left-behind',
       `${live.kind} ${nameOf(live)} was changed during the swap, which replaces it. Until you delete it, its copy is ${name}`,
     );
   }

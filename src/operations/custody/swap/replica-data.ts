@@ -48,11 +48,15 @@ export async function examineReplicas(context: Context, given: Workload): Promis
   const { profile } = await workloadOf(context, set).catch(({ message }: Error) => {
     context.signal.throwIfAborted();
     if (given.profile === undefined)
-      context.warn(`it is not known whether a replica has data that a restart would discard: ${message}`);
+      context.warn(
+        'guarded',
+        `it is not known whether a replica has data that a restart would discard (${message}). The present data of every member is kept`,
+      );
     return given;
   });
   if (profile === undefined || profile.verdicts) return undefined;
   const data = await queryWhole(context, set, profile);
-  for (const warning of replicaWarnings(data)) context.warn(warning);
+  for (const warning of replicaWarnings(data))
+    context.warn('guarded', `${warning}. The present data of every member is kept`);
   return data.members.flatMap((each) => whyRestartLoses(each) ?? [])[0];
 }

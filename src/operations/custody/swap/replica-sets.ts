@@ -86,14 +86,14 @@ export async function checkReplicaSets(context: Context, set: StatefulSet): Prom
   for (const each of found.sets) {
     const why = await whyNotRefilled(context, each, found.data);
     if (why === undefined) refilled.push(referenceTo(each));
-    else if (context.accepted?.includes('stale-replicas')) context.warn(leftBehind(each, why));
+    else if (context.accepted?.includes('stale-replicas')) context.warn('accepted', leftBehind(each, why));
     else
       throw new OperationError(
         `nothing was changed: the replicas in ${referenceTo(each)} would go on serving the present data, because ${why}. Scale them to 0 first and seed them again afterwards, or pass ${flagFor('stale-replicas')}`,
       );
   }
   if (refilled.length > 0)
-    context.warn(`the replicas in ${listed(refilled)} stop too, get empty volumes, and copy the primary again`);
+    context.note(`the replicas in ${listed(refilled)} stop too, get empty volumes, and copy the primary again`);
 }
 
 async function emptySetFor(context: Context, set: StatefulSet, primary: StatefulSet): Promise<VolumeSet> {
@@ -167,7 +167,7 @@ async function swapIn(context: Context, incoming: VolumeSet): Promise<void> {
     ),
   );
   if (kept)
-    context.warn(`the replicas' volumes are kept as ${setName(kept)}. To delete them: ${commandFor('release', kept)}`);
+    context.note(`the replicas' volumes are kept as ${setName(kept)}. To delete them: ${commandFor('release', kept)}`);
 }
 
 /** Starts the stopped replica sets of a workload on empty volumes. */
@@ -183,10 +183,12 @@ export async function returnReplicaSets(context: Context, namespace: string, nam
 /** Names the replica sets that a failed restore leaves stopped. */
 export async function warnOfStoppedReplicas(context: Context, namespace: string, name: string): Promise<void> {
   const stopped = await stoppedReplicas(context, namespace, name).catch(
-    ({ message }: Error) => void context.warn(`any replicas in another StatefulSet may still be stopped (${message})`),
+    ({ message }: Error) =>
+      void context.warn('unfinished', `any replicas in another StatefulSet may still be stopped (${message})`),
   );
   if (!stopped?.length) return;
   context.warn(
+    'unfinished',
     reason(
       'ReplicasStayStopped',
       { sets: stopped.map(({ outgoing }) => `sts/${nameOf(outgoing.workload)}`) },
@@ -222,12 +224,15 @@ export async function refillReplicaSets(context: Context, set: StatefulSet): Pro
   for (const each of found?.silent ?? [])
     if (await isRefilled(context, each, set)) following.push(each);
     else
-      context.warn(
+      context.harm(
+        'wrong-result',
         `${referenceTo(each)} does not answer. If it has replicas of ${referenceTo(set)}, they may come back with the former data: run perdure rebuild on each`,
       );
   for (const each of found?.sets ?? []) {
     const why = resyncs(found!.data) ? undefined : await whyNotRefilled(context, each, found!.data);
-    if (why !== undefined) context.warn(leftBehind(each, why));
+    if (why !== undefined && context.accepted?.includes('stale-replicas'))
+      context.warn('accepted', leftBehind(each, why));
+    else if (why !== undefined) context.harm('wrong-result', leftBehind(each, why));
     else if (!resyncs(found!.data) && isCutOff(each, found!.data))
       await swapIn(context, await emptySetFor(context, each, set));
     if (why === undefined || !context.accepted?.includes('stale-replicas')) following.push(each);

@@ -168,6 +168,7 @@ export async function runSwap(context: Context, swap: Swap, scope: Scope): Promi
       case 'rebind':
         if (strays.length > 0)
           context.warn(
+            'guarded',
             reason(
               'StrayWritesKept',
               { subject: outgoing.member ?? nameOf(outgoing.workload), kept: strays.map(setName) },

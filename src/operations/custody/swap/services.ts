@@ -32,5 +32,5 @@ export async function checkServicesFollow(
     throw new OperationError(
       `nothing was changed: ${harm}. To go ahead, and change the selectors afterwards, pass ${flagFor('broken-connections')}`,
     );
-  context.warn(harm);
+  context.warn('accepted', harm);
 }

@@ -88,6 +88,7 @@ async function dropKilled(context: Context, pods: readonly Pod[]): Promise<void>
   if (killed.length === 0 || (await whyCannotStop(context, killed)) !== undefined) return;
   for (const pod of killed) {
     context.warn(
+      'next-step',
       `node ${pod.spec.nodeName} cannot stop ${nameOf(pod)}, so the pod is removed. Check that node's disks`,
     );
     await deletePod(context, pod, { gracePeriodSeconds: 0 });
@@ -118,7 +119,10 @@ async function giveUpStop(context: Context, namespace: string, workload: KubeObj
     metadata: { uid: workload.metadata.uid },
     spec: { replicas },
   });
-  context.warn(`${referenceTo(typed(workload))} did not stop, so it is scaled back, and stays on its present volumes`);
+  context.warn(
+    'unfinished',
+    `${referenceTo(typed(workload))} did not stop, so it is scaled back, and stays on its present volumes`,
+  );
 }
 
 /**
@@ -157,6 +161,7 @@ export async function stopWorkload(
     const advice = `see: perdure why pod/${metadata.name} -n ${namespace}`;
     if (context.clock.now() > parseTime(metadata.deletionTimestamp) + OVERDUE_MS)
       context.warn(
+        'next-step',
         `pod ${metadata.name} has outlived its grace period, and node ${spec.nodeName} may be down. Neither its old nor its new data can serve until it is gone; ${advice}`,
       );
     throw new Error(advice);

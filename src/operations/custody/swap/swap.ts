@@ -201,7 +201,7 @@ export async function releaseSet(
   await forgetSet(context, set);
   for (const { name, reclaimPolicy } of set.bindings.flatMap(({ volume }) => volume ?? []))
     if (reclaimPolicy === 'Retain')
-      context.warn(`PersistentVolume ${name} remains, because its reclaim policy is Retain`);
+      context.warn('left-behind', `PersistentVolume ${name} remains, because its reclaim policy is Retain`);
   return claims;
 }
 
@@ -217,7 +217,8 @@ export async function startMigrated(context: Context, swap: Swap): Promise<void>
   await startSide(context, swap);
   const live = await liveVersionOf(context, incoming.namespace, incoming.workload);
   if (live === null || hasSameLayout(incoming.workload, live)) return;
-  context.warn(
+  context.harm(
+    'lost-data',
     `another client has applied manifests that keep the data elsewhere, so ${nameOf(live)} is replaced again. It may have started empty, and anything written to it stays in its own directory`,
   );
   await swapVolumes(context, swap);
@@ -282,7 +283,10 @@ async function remainsOf(context: Context, set: VolumeSet, isUndo: boolean): Pro
     await checkWhole(context, set, advice);
     return set;
   }
-  context.warn(`a volume of ${nameOf(set.workload)} was deleted during the swap, so its claim starts empty`);
+  context.harm(
+    'lost-data',
+    `a volume of ${nameOf(set.workload)} was deleted during the swap, so its claim starts empty`,
+  );
   await updateSet(context, swap.incoming, { isUnused: false });
   return withoutLost(context, set);
 }

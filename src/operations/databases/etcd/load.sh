@@ -34,7 +34,11 @@ work=$data/.perdure-restore
 rm -rf "$work" "$data/member"
 mkdir "$work"
 cat >"$work/snapshot"
-log=$($utility snapshot restore "$work/snapshot" --data-dir "$work/data" --name "$name" --initial-cluster "${cluster#,}" \
+# Raise the revision past any that a client has seen, and mark the earlier ones as compacted. A watcher then gets an
+# error and reads again, instead of keeping stale data. https://etcd.io/docs/v3.6/op-guide/recovery/
+set --
+case $($utility snapshot restore --help 2>&1) in *--bump-revision*) set -- --bump-revision 1000000000 --mark-compacted ;; esac
+log=$($utility snapshot restore "$@" "$work/snapshot" --data-dir "$work/data" --name "$name" --initial-cluster "${cluster#,}" \
   --initial-advertise-peer-urls "$peer" --initial-cluster-token "$token" 2>&1) || fail "$(printf '%s\n' "$log" | tail -n 1)"
 mv "$work/data/member" "$data/member"
 rm -rf "$work"

@@ -49,7 +49,7 @@ async function ship<Saved>(member: LogLeader, archive: LogArchive<Saved>, driver
   for (const start of cursorStarts([span, ...since], previous, end.diverged))
     try {
       const saved = await archive.write(pieceOf(member, driver, span, start, end));
-      if (last !== undefined && start.position > last.to) archive.warn(gapBefore(base));
+      if (last !== undefined && start.position > last.to) archive.note(gapBefore(base));
       return saved;
     } catch (error) {
       if (!(error instanceof LogBroken)) throw error;

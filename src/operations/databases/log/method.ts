@@ -1,5 +1,5 @@
 // The engine's view of a database's log. positions.ts implements it for `LogCommands`, and cursors.ts for a `LogDriver`.
-import { type Context, OperationError } from '../../base/context.ts';
+import { type Context, type Messages, OperationError } from '../../base/context.ts';
 import type { Command } from '../backup-profile.ts';
 import type { Values } from '../cluster-backup.ts';
 import type { LogDriver, LogSource, ReplayAccess, Replayed } from '../log-driver.ts';
@@ -81,7 +81,8 @@ export interface LogArchive<Saved> {
   readonly readSpan: ReadSpan;
   /** The time since the reading of the store began. */
   ageMs(): number;
-  warn(text: string): void;
+  readonly note: Messages['note'];
+  readonly warn: Messages['warn'];
   write(piece: Piece): Promise<Saved>;
 }
 

@@ -48,7 +48,7 @@ async function checkSameLog(member: LogLeader, log: LogCommands, piece: LogSpan,
 }
 
 async function ship<Saved>(member: LogLeader, archive: LogArchive<Saved>, log: LogCommands): Promise<Saved> {
-  const { base, span, backups, pieces, origins, unit, readSpan, warn } = archive;
+  const { base, span, backups, pieces, origins, unit, readSpan, note, warn } = archive;
   const mark = await markLog(member, log.mark);
   // A run that was stuck does not know what others stored before the restart, which may have rolled that back.
   if (parseTime(mark.time) - parseTime(mark.started) < archive.ageMs())
@@ -71,9 +71,9 @@ async function ship<Saved>(member: LogLeader, archive: LogArchive<Saved>, log: L
     );
   const piece = await withDigest(member, log, { ...spanUntil(next.after.to, mark), database: span.database });
   const { from, to, term } = piece;
-  if (next.skips) warn(gapBefore(base));
+  if (next.skips) note(gapBefore(base));
   if (mark.keeps !== undefined && to - from > mark.keeps / 2)
-    warn(`${to - from} ${unit} of log were waiting, and members keep only ${mark.keeps}: ${more}`);
+    warn('next-step', `${to - from} ${unit} of log were waiting, and members keep only ${mark.keeps}: ${more}`);
   const range = { fromTerm: next.after.term, from, term, to };
   const inspect = async (origin: Origin, start: number): Promise<readonly string[]> =>
     log.unreplayable ? (await member.rows(log.unreplayable, { ...range, from: start, ...origin })).map(String) : [];

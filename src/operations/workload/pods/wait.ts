@@ -108,7 +108,10 @@ export const untilCleanedUp = (context: Context, target: Target, name: string, w
   untilGone(context, target, name, withinMs, () => (context.interrupt?.aborted ? 0 : CLEAN_UP_MS)).catch(
     (error: unknown) => {
       if (!(error instanceof NodeDown)) throw error;
-      context.warn(`${target.resource}/${name} goes only when its node returns or is deleted: ${error.message}`);
+      context.warn(
+        'left-behind',
+        `${target.resource}/${name} goes only when its node returns or is deleted: ${error.message}`,
+      );
     },
   );
 
@@ -238,7 +241,7 @@ export async function untilPod(context: Context, wait: PodWait): Promise<void> {
     const now = clock.monotonic();
     if (pod !== null && now - began > OVERDUE_MS && (await isNodeDown(context, pod))) {
       if (wait.isHelper) throw new HelperLost(name, undefined, pod.spec.nodeName);
-      context.warn(`${name} cannot start while its node ${pod.spec.nodeName} is down or unreachable`);
+      context.warn('next-step', `${name} cannot start while its node ${pod.spec.nodeName} is down or unreachable`);
     }
     const isLate = now - unblockedAt > patienceMs;
     // Only events distinguish a failing mount from a slow start, so read them now and then while that is open.

@@ -176,7 +176,7 @@ export async function startConverter(
   const convert: RunningConverter['convert'] = async () => {
     context.report({ kind: 'waiting', reason: `running ${tool}` });
     const { identity, warning } = recipe.outcomeOf(await container.text(recipe.convert));
-    if (warning !== undefined) context.warn(warning);
+    if (warning !== undefined) context.warn('next-step', warning);
     await stop();
     return { identity };
   };

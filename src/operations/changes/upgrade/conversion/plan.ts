@@ -114,6 +114,7 @@ export function planStart(target: Target): Work {
       await record(within.context, { namespace: within.options.namespace, workload: set }, advanced);
     } catch (error) {
       within.context.warn(
+        'unfinished',
         `the new version stays in service, since clients may have written to it. To go back without those writes: ${wayBack}`,
       );
       throw error;
@@ -163,7 +164,7 @@ async function inspect(
     dataPath: options.pgdata,
     isFromChart,
   });
-  for (const accepted of overrule(recipe.objections, options)) context.warn(accepted);
+  for (const accepted of overrule(recipe.objections, options)) context.warn('accepted', accepted);
   return {
     product: converter.product,
     tool: converter.tool,

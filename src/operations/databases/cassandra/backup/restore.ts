@@ -26,7 +26,10 @@ export async function restore(access: RestoreAccess<Index>): Promise<void> {
       throw new OperationError(`${member} does not have the host ID and the tokens that were saved`);
   }
   if (!access.isTest && members.length > 1)
-    access.warn('the replicas are from slightly different moments. Run nodetool repair --full -pr on every node');
+    access.warn(
+      'next-step',
+      'the replicas are from slightly different moments. Run nodetool repair --full -pr on every node',
+    );
 }
 
 /**
@@ -50,7 +53,7 @@ export async function count(access: RestoreAccess<Index>): Promise<readonly Coun
     if (failure === undefined) return tables;
     // A failed verification ends a restore test (see above). A real restore only warns, because other replicas may have
     // intact copies of the rows.
-    access.warn(`nodetool verify failed on ${member}, so some data may be unreadable: ${failure.message}`);
+    access.harm('lost-data', `nodetool verify failed on ${member}, so some data may be unreadable: ${failure.message}`);
     return tables.map(([name = '']) => [name, '-', '0', 'unread']);
   };
   return (await Promise.all(access.members.map(ofMember))).flat();

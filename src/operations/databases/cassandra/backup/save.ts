@@ -86,7 +86,6 @@ export async function save(access: SaveAccess): Promise<Saved<Index>> {
       return (files.match(/.+/g) ?? []).map((file) => `${file} on ${name}`);
     })
   ).flat();
-  if (skipped.length > 0) access.warn(`the backup lacks ${listed(skipped)}: ${NOT_LOADED}`);
   const { namespace = '', name: set = '' } = access.set.metadata;
   return {
     index: { namespace, set, nodes },

@@ -27,11 +27,11 @@ export const overrideRestrictions = (api: Api): Promise<unknown> =>
   api.call('PUT', '_cluster/settings', { transient: UNRESTRICTED });
 
 /** Clears the transient settings from `overrideRestrictions`, and the persistent restrictions from the snapshot. */
-export async function resetRestrictions(api: Api, warn: (text: string) => void): Promise<void> {
+export async function resetRestrictions(api: Api, note: (text: string) => void): Promise<void> {
   const { persistent } = await clusterSettings(api);
   const unset = Object.fromEntries(Object.keys(UNRESTRICTED).map((name) => [name, null]));
   await api.call('PUT', '_cluster/settings', { transient: unset, persistent: unset });
   for (const [name, neutral] of Object.entries(UNRESTRICTED))
     if ((persistent[name] ?? neutral) !== neutral)
-      warn(`${name} was ${persistent[name]} in the snapshot, and has been reset`);
+      note(`${name} was ${persistent[name]} in the snapshot, and has been reset`);
 }

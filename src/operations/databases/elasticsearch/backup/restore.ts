@@ -45,7 +45,7 @@ async function provide(access: Access, api: Api): Promise<{ repository: Reposito
   return { repository: { type: 'fs', settings: { location: scratch } }, scratch };
 }
 
-async function begin({ index, warn }: Access, api: Api): Promise<void> {
+async function begin({ index, note }: Access, api: Api): Promise<void> {
   const { name, uuid } = index.snapshot;
   const snapshot = await api.snapshot(REPOSITORY, name);
   if (snapshot?.uuid !== uuid) throw new OperationError(`the repository does not have snapshot ${name}`);
@@ -55,7 +55,7 @@ async function begin({ index, warn }: Access, api: Api): Promise<void> {
     throw new OperationError(
       `a client has created ${listed(plan.by)} in the new cluster. Stop the clients, delete those indices, and restore again`,
     );
-  if (plan.skipped.length > 0) warn(`not restored, because the new cluster has its own: ${listed(plan.skipped, 10)}`);
+  if (plan.skipped.length > 0) note(`not restored, because the new cluster has its own: ${listed(plan.skipped, 10)}`);
   await overrideRestrictions(api);
   await api.call('POST', `_snapshot/${REPOSITORY}/${name}/_restore`, {
     ...plan.request,
@@ -92,10 +92,11 @@ export async function restore(access: Access, user: string): Promise<void> {
     await api.call('PUT', `_snapshot/${REPOSITORY}?verify=false`, { type: repository.type, settings });
   await begin(access, api);
   const failure = await poll(access, 'the shards are restored', () => outcome(api));
-  await resetRestrictions(api, access.warn);
+  await resetRestrictions(api, access.note);
   if (failure !== null) throw new OperationError(failure);
   const { omitted = [] } = access.index;
-  if (!access.isTest && omitted.length > 0) access.warn(`a snapshot does not restore: ${listed(omitted, 20)}`);
+  if (!access.isTest && omitted.length > 0)
+    access.warn('next-step', `a snapshot does not restore: ${listed(omitted, 20)}`);
   await poll(access, 'the repository is released', () => api.call('DELETE', `_snapshot/${REPOSITORY}`));
   if (scratch !== undefined) for (const member of access.members) await access.text(member, files('remove', scratch));
 }

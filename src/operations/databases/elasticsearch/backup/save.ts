@@ -114,7 +114,7 @@ async function checkOneCluster(access: SaveAccess, api: Api, cluster: string): P
   );
   const { refusal, warning } = judgeMembership(cluster, [...answers, ...absent.map((name) => ({ name }))]);
   if (refusal !== undefined) throw new OperationError(refusal);
-  if (warning !== undefined) access.warn(warning);
+  if (warning !== undefined) access.warn('next-step', warning);
 }
 
 async function omittedFrom(api: Api): Promise<readonly string[]> {

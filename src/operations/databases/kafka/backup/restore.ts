@@ -1,8 +1,8 @@
 import { listed } from '../../../base/text.ts';
 import { type CountRow, JoinedOtherCluster, type RestoreAccess } from '../../cluster-backup.ts';
 import { Client } from '../client.ts';
-import { program, RECORDS } from './commands.ts';
-import { countsOf, foreignHosts, type Index, isSource, names } from './decide.ts';
+import { CLEAN, program, RECORDS, readReport } from './commands.ts';
+import { countsOf, foreignHosts, type Index, isSource, names, rows } from './decide.ts';
 
 const FORMING_MS = 10 * 60_000;
 
@@ -50,13 +50,19 @@ async function ownCluster(access: RestoreAccess<Index>): Promise<string> {
 
 export async function restore(access: RestoreAccess<Index>): Promise<void> {
   const { isTest, index } = access;
-  await access.feed(RECORDS, await ownCluster(access), program(isTest ? 'load-test' : 'load'));
-  if (isTest) return;
-  access.warn(
-    "the records have their original timestamps, so Kafka soon deletes those that are older than their topic's retention",
-  );
+  const broker = await ownCluster(access);
+  if (isTest) return access.feed(RECORDS, broker, program('load-test'));
+  await access.feed(RECORDS, broker, program('load', 'load'));
+  const kept = rows(await access.text(broker, readReport('load')), 'kept');
+  await access.text(broker, CLEAN);
+  for (const [topic, saved] of kept)
+    access.warn(
+      'guarded',
+      `topic ${topic} has retention.ms=-1, which keeps the restored records that Kafka would delete within a day. To turn retention on again: kafka-configs.sh --bootstrap-server BROKER --alter --topic ${topic} ${saved ? `--add-config retention.ms=${saved}` : '--delete-config retention.ms'}`,
+    );
   if (index.renumbered.length > 0)
     access.warn(
+      'next-step',
       `offsets have changed in ${listed(index.renumbered)}. Those of consumer groups were translated; reset any that applications store themselves`,
     );
 }

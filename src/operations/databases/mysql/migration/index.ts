@@ -12,6 +12,8 @@ import logIn from './log-in.sh?raw' with { type: 'text' };
 const series = ({ description }: DescribedServer): string | undefined => seriesOf(description.version, { parts: 2 });
 
 export const migrationFor = (flavor: Flavor): MigrationDriver => ({
+  // Existing databases keep their character set and collation, so the server's defaults for them are not here.
+  resultSettings: /^((system_)?time_zone|(tx|transaction)_isolation|sql_mode|event_scheduler)$/,
   describe: inServer(flavor, [describe]),
   logIn: (user, address) => shell([assign('flavor', flavor), logIn], user, address),
   contents: inServer(

@@ -85,6 +85,8 @@ async function adoption(from: DescribedServer, to: DescribedServer, copy: string
 }
 
 export const postgresqlMigration: MigrationDriver = {
+  resultSettings:
+    /^(TimeZone|DateStyle|IntervalStyle|search_path|bytea_output|standard_conforming_strings|default_transaction_isolation|default_text_search_config|array_nulls|transform_null_equals)$/,
   describe: inServer([assignAll({ SERVER_SQL: describeServer, DATABASE_SQL: describeDatabase }), describe]),
   logIn: (user, address) => shell([logIn], user, address),
   contents: inEachDatabase(`select current_database() as label, 'derived' as of_extension \\gset\n${CONTENTS_SQL}`),

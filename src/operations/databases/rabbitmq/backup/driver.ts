@@ -35,6 +35,10 @@ const INTERNAL_EXCHANGES = `Found = [
     <- [rabbit_exchange:info(Exchange, [internal, name, type, durable, auto_delete, arguments])]],
 io:format("~nPERDURE ~s~n", [base64:encode(iolist_to_binary(rabbit_json:encode(Found)))]).`;
 
+/** Prints how many durable queues and streams have messages, or do not tell. */
+const MESSAGES = `io:format("~nPERDURE ~b~n", [length([Queue || Queue <- rabbit_amqqueue:list(), amqqueue:is_durable(Queue),
+  (catch rabbit_amqqueue:info(Queue, [messages])) =/= [{messages, 0}]])]).`;
+
 /** Exports the definitions, ignoring any warnings that the Erlang runtime prints before them. */
 async function exported({ text }: ClusterAccess, member: string): Promise<Export> {
   const json = /^\{".*/ms.exec(await text(member, EXPORT))?.[0];
@@ -68,9 +72,12 @@ const save: Driver['save'] = async (access) => {
   await checkCluster(access);
   const all = definitionsIn(index);
   const wanted = restorable(all);
-  access.warn('this backup has no messages. To save them, scale the StatefulSet to zero and back it up again');
+  const hasMessages = !/^PERDURE 0$/m.test(await access.text(member, shell([TOOL], 'rabbitmqctl', 'eval', MESSAGES)));
   return {
     ...{ index, member, isConsistent: true },
+    lack: hasMessages
+      ? 'this backup lacks the messages in durable queues. To save them, scale the StatefulSet to zero and back it up again'
+      : undefined,
     guarantee: 'It has the definitions only, so a restore brings back empty queues and streams.',
     counts: access.wants.counts ? countsOf(wanted, wanted) : undefined,
     missing: [
@@ -96,12 +103,14 @@ const restore: Driver['restore'] = async (access) => {
   const lost = lostQueueTypes(found, wanted);
   if (lost.length > 0)
     access.warn(
+      'next-step',
       `the import did not set the default queue type (${listed(lost)}). Run rabbitmqctl update_vhost_metadata`,
     );
   const added = found.users
     .map(({ name }) => String(name))
     .filter((name) => !wanted.users.some((each) => each.name === name));
-  if (added.length > 0) access.warn(`the new nodes created user ${listed(added)}, which the source did not have`);
+  if (added.length > 0)
+    access.warn('next-step', `the new nodes created user ${listed(added)}, which the source did not have`);
 };
 
 const count: Driver['count'] = async (access) =>

@@ -83,7 +83,8 @@ const save: Driver['save'] = async (access) => {
   const { session, nodes, silent } = await nodesOf(access);
   const refusal = whyNotWhole(nodes);
   if (refusal !== undefined) throw new Error(silent.length === 0 ? refusal : `${refusal} (${silent.join('; ')})`);
-  if (silent.length > 0) access.warn(`cannot rule out that another member has newer data (${silent.join('; ')})`);
+  if (silent.length > 0)
+    access.warn('next-step', `cannot rule out that another member has newer data (${silent.join('; ')})`);
   const masters = inSlotOrder(nodes);
   const shards = masters.map(({ ranges }, shard) => ({ file: `shard-${shard}.rdb`, slots: ranges }));
   const copy = async (name: string, shard: number): Promise<readonly CountRow[]> => {

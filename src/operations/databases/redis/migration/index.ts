@@ -45,6 +45,7 @@ async function adoption(from: DescribedServer, to: DescribedServer, copy: string
 }
 
 export const redisMigration: MigrationDriver = {
+  resultSettings: /^(maxmemory-policy|notify-keyspace-events)$/,
   describe: inServer(settings + describe),
   logIn: (user, address) => shell(['sign_in() {', ...LOGIN, '}', logIn], user, address),
   contents: inServer(`${KEYS}print_keys 0`),

@@ -14,6 +14,7 @@ import org.apache.kafka.clients.admin.CreateTopicsOptions;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
@@ -38,6 +39,9 @@ final class Load {
       "message.timestamp.after.max.ms", UNLIMITED);
   private static final Set<String> CLEANUP = Set.of("cleanup.policy", "retention.ms", "retention.bytes");
 
+  private static final long DAY_MS = 86_400_000;
+
+  private final Map<String, Long> oldestByTopic = new HashMap<>();
   private final Cluster cluster;
   private final DataInputStream in;
   private final Reader reader;
@@ -64,7 +68,7 @@ final class Load {
   }
 
   /** Loads the backup. A restore test leaves retention and compaction off, so that it can compare every record. */
-  void run(boolean isTest) throws Exception {
+  void run(boolean isTest, Report report) throws Exception {
     if (!Format.readText(in).equals(Format.MAGIC)) throw new Refusal("the backup has an unknown format");
     var defaults = Format.readSettings(in);
     var topics = new ArrayList<NewTopic>();
@@ -81,7 +85,11 @@ final class Load {
     if (failure.get() != null) throw failure.get();
     for (int left = in.readInt(); left > 0; left--) loadGroup();
     alter(Cluster.DEFAULTS, defaults);
-    for (var topic : topics) configure(topic, isTest);
+    for (var topic : topics) {
+      boolean wouldExpire = !isTest && wouldExpire(topic, defaults);
+      configure(topic, isTest ? CLEANUP : wouldExpire ? Set.of("retention.ms") : Set.of());
+      if (wouldExpire) report.row("kept", topic.name(), topic.configs().getOrDefault("retention.ms", ""));
+    }
     Acls.load(cluster, in);
   }
 
@@ -123,7 +131,7 @@ final class Load {
   private void loadPartition(TopicPartition partition, long present, boolean isLoading) throws Exception {
     var skipped = new Format.Digest();
     boolean hasMore = in.readLong() != Format.END;
-    for (; hasMore && skipped.count < present; hasMore = in.readLong() != Format.END) skipped.add(Format.readRecord(in, partition));
+    for (; hasMore && skipped.count < present; hasMore = in.readLong() != Format.END) skipped.add(nextRecord(partition));
     var found = new Format.Digest();
     reader.read(partition, skipped.count, false, found::add);
     if (!found.checksum().equals(skipped.checksum()) || (hasMore && !isLoading)) throw taken(partition.topic());
@@ -131,7 +139,7 @@ final class Load {
     for (long offset = present; hasMore; offset++, hasMore = in.readLong() != Format.END) {
       if (failure.get() != null) throw failure.get();
       long expected = offset;
-      producer.send(Format.readRecord(in, partition), (written, error) -> {
+      producer.send(nextRecord(partition), (written, error) -> {
         if (error != null) failure.compareAndSet(null, new Refusal(partition + " rejected a record: " + Refusal.causeOf(error)));
         else if (written.offset() != expected) failure.compareAndSet(null, taken(partition.topic()));
       });
@@ -151,13 +159,32 @@ final class Load {
     }
   }
 
-  private void configure(NewTopic topic, boolean isTest) throws Exception {
+  private ProducerRecord<byte[], byte[]> nextRecord(TopicPartition partition) throws Exception {
+    var record = Format.readRecord(in, partition);
+    if (record.timestamp() != null) oldestByTopic.merge(partition.topic(), record.timestamp(), Math::min);
+    return record;
+  }
+
+  /** Whether the topic's own retention would delete restored records within a day. They keep their timestamps. */
+  private boolean wouldExpire(NewTopic topic, Map<String, String> defaults) throws Exception {
+    Long oldest = oldestByTopic.get(topic.name());
+    if (oldest == null) return false;
+    var trial = new NewTopic("perdure-dry-run", 1, topic.replicationFactor()).configs(topic.configs());
+    var known = cluster.admin.createTopics(List.of(trial), new CreateTopicsOptions().validateOnly(true)).config(trial.name()).get();
+    // The controller may not have applied the restored defaults yet.
+    String policy = topic.configs().getOrDefault("cleanup.policy", defaults.getOrDefault("log.cleanup.policy", known.get("cleanup.policy").value()));
+    long retention = Long.parseLong(topic.configs().getOrDefault("retention.ms", defaults.getOrDefault("log.retention.ms", known.get("retention.ms").value())));
+    return policy.contains("delete") && retention >= 0 && System.currentTimeMillis() + DAY_MS - oldest > retention;
+  }
+
+  /** Gives a topic its saved settings, except for those in `staying`. */
+  private void configure(NewTopic topic, Set<String> staying) throws Exception {
     var resource = Cluster.topic(topic.name());
     var settings = new HashMap<String, String>();
     for (var entry : onceKnown(() -> cluster.config(resource)).entries())
       if (entry.source() == ConfigEntry.ConfigSource.DYNAMIC_TOPIC_CONFIG) settings.put(entry.name(), null);
     settings.putAll(topic.configs());
-    if (isTest) settings.keySet().removeAll(CLEANUP);
+    settings.keySet().removeAll(staying);
     alter(resource, settings);
   }
 

@@ -45,7 +45,7 @@ public final class Main {
       case "load":
       case "load-test":
         var in = new DataInputStream(new BufferedInputStream(new FileInputStream("/dev/fd/3"), BUFFER_BYTES));
-        new Load(cluster, in).run(action.equals("load-test"));
+        new Load(cluster, in).run(action.equals("load-test"), report);
         break;
       default:
         throw new Refusal("unknown action " + action);

@@ -65,6 +65,7 @@ export async function restore(access: Access): Promise<void> {
     );
   if (expiring.length > 0)
     access.warn(
+      'next-step',
       `MongoDB deletes expired documents from ${listed(expiring)}, so those counts are not verified. To keep them, set the shards' parameter ttlMonitorEnabled to false before a restore`,
     );
   access.progress('loading the collections');
