@@ -165,6 +165,9 @@ spec:
                     allowDataLoss:
                       description: Allow the restart of a leader that would come back without its data, as suits a cache.
                       type: boolean
+                    allowUnchecked:
+                      description: Allow a restart although a check of the next start cannot run, or no copy of the data can be kept.
+                      type: boolean
                     analysis:
                       description: Prometheus queries that must stay within limits during each updated member's soak. They never hold an eviction.
                       type: object

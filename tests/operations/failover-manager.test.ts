@@ -4,8 +4,8 @@ import { afterEach, beforeEach, expect, it } from 'vitest';
 import { explain, recreate } from '../../src/operations/index.ts';
 import { END_OF_OUTPUT, memberTransport } from '../../src/operations/members/transport.ts';
 import { DatabaseClient } from '../../src/operations/policy/database-client.ts';
-import { whyNextStartDiffers } from '../../src/operations/policy/next-start.ts';
 import { PolicyReader } from '../../src/operations/policy/reader.ts';
+import { whyRestartUnsafe } from '../../src/operations/policy/restart-effects.ts';
 import { withAnswers } from '../../src/operations/policy/status.ts';
 import { resources, startCluster, type TestCluster } from '../../src/testing/index.ts';
 import { intercepted } from '../rig/simulated/interrupt.ts';
@@ -80,7 +80,7 @@ it.each([
     const policy = { metadata: { namespace, name: 'db' } };
     const target = await reader.at(policy, await reader.sets(policy));
     const snapshot = withAnswers(target.snapshot, await database.query(target), clock.now());
-    return whyNextStartDiffers(database, { ...target, snapshot }, 'db-0');
+    return whyRestartUnsafe(database, { ...target, snapshot }, 'db-0', false);
   });
   expect(held?.message, 'the last gate of a DataPolicy').toEqual(
     running === 0 ? expect.stringContaining('take over') : undefined,

@@ -27,6 +27,8 @@ const EXAMPLES: Readonly<Record<string, Param>> = {
   ...{ error: '(error)', policyStatus: 'updating db-2' },
   ...{ operation: 'drain', afterStop: false, remaining: 12, shard: 'a', policy: 'db', profiles: ['etcd', 'redis'] },
   successor: 'db-2',
+  manager: 'repmgr',
+  first: 'db-0',
   served: '1A',
   renewed: '2B',
   serial: '2B',

@@ -60,6 +60,16 @@ rules:
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     verbs: [get]
+  # Before a restart: edited settings, a running change, and whether the pod may be evicted and created again.
+  - apiGroups: [""]
+    resources: [configmaps]
+    verbs: [get]
+  - apiGroups: [""]
+    resources: [resourcequotas]
+    verbs: [list]
+  - apiGroups: [policy]
+    resources: [poddisruptionbudgets]
+    verbs: [list]
   # The Jobs of BackupSchedules.
   - apiGroups: [batch]
     resources: [jobs]

@@ -1,9 +1,9 @@
 // Traces a container's variables and files back to the Secrets and ConfigMaps that they come from.
 import { posix } from 'node:path';
+import type { Client } from '../../client/client.ts';
 import { CONFIG_MAPS, SECRETS } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { isStatus } from '../../schema/status.ts';
-import type { Context } from '../base/context.ts';
 import { referencesOf } from '../base/facts/references.ts';
 import type { Container, Pod } from '../base/observed.ts';
 
@@ -31,7 +31,11 @@ export const keyText = ({ name, key }: SecretKey): string => `key ${key} of Secr
 export const decoded = ({ data = {} }: KubeObject): Record<string, string> =>
   Object.fromEntries(Object.entries<string>(data).map(([key, text]) => [key, Buffer.from(text, 'base64').toString()]));
 
-export async function readSources(context: Context, namespace: string, workloads: readonly object[]): Promise<Sources> {
+export async function readSources(
+  context: { readonly client: Client },
+  namespace: string,
+  workloads: readonly object[],
+): Promise<Sources> {
   const sources = new Map<string, Record<string, string>>();
   for (const { kind, name } of (workloads as readonly KubeObject[]).flatMap(referencesOf)) {
     if (kind === 'ServiceAccount' || sources.has(`${kind}/${name}`)) continue;

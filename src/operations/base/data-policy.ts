@@ -93,6 +93,8 @@ export interface PolicySpec {
   readonly allowDowntime: boolean;
   /** If true, a leader may be restarted even if it would come back without its data. This suits a cache. */
   readonly allowDataLoss: boolean;
+  /** If true, a member may be restarted although a check of its next start cannot run, or no copy can be kept. */
+  readonly allowUnchecked: boolean;
   readonly analysis?: AnalysisSpec | undefined;
   readonly scaleUp?: ScaleUpSpec | undefined;
   /** Present if renewed certificates are to be reloaded. */
@@ -399,6 +401,7 @@ export function policySpec(policy: KubeObject | undefined): PolicySpec {
     pauseBeforeLeader: rollout.pauseBeforeLeader === true,
     allowDowntime: rollout.allowDowntime === true,
     allowDataLoss: rollout.allowDataLoss === true,
+    allowUnchecked: rollout.allowUnchecked === true,
     analysis: analysisSpec(rollout.analysis),
     scaleUp: scaleUpSpec(given.scaleUp),
     certificates: certificates.reload === true ? { restart: certificates.restart !== false } : undefined,

@@ -105,6 +105,9 @@ const spec = object('How the StatefulSet is rolled out, drained and scaled down.
       'Continue even if writes must stop for a while, because the quorum is lost or no switchover is possible.',
     ),
     allowDataLoss: flag('Allow the restart of a leader that would come back without its data, as suits a cache.'),
+    allowUnchecked: flag(
+      'Allow a restart although a check of the next start cannot run, or no copy of the data can be kept.',
+    ),
     analysis,
   }),
   certificates: object("What happens when a certificate in one of the pod's Secrets is renewed.", {

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { whyNoPodFits } from './quota.ts';
+import { whyNoPodFits } from '../base/facts/pod-quota.ts';
 
 it.each([
   ['pods', '2', '2', {}, false],

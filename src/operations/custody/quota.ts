@@ -3,6 +3,7 @@ import { formatQuantity, quantityMilli, quantityOf, quantityValue } from '../../
 import { CONFIG_MAPS, RESOURCE_QUOTAS } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import type { Context } from '../base/context.ts';
+import { whyNoPodFits } from '../base/facts/pod-quota.ts';
 import type { ResourceQuota } from '../base/observed.ts';
 import { nullIfMissing, unlessForbidden } from '../base/reads.ts';
 import { ledgerName } from '../base/recorded-loss.ts';
@@ -37,22 +38,6 @@ export const demandOf = ({ spec }: KubeObject): Demand => ({
 
 export const quotasIn = async ({ client }: Context, namespace: string): Promise<readonly ResourceQuota[]> =>
   (await client.list<ResourceQuota>({ ...RESOURCE_QUOTAS, namespace }).catch(unlessForbidden))?.items ?? [];
-
-const POD_RESOURCE = /^(?:(?:count\/)?pods|(?:requests\.|limits\.)?(?:cpu|memory))$/;
-
-/**
- * Why a quota would reject the replacement of any pod, as after it was lowered below its use. A quota with scopes may
- * not apply to the pod, so it does not count.
- */
-export function whyNoPodFits({ metadata, spec, status }: KubeObject): string | undefined {
-  if (spec?.scopes?.length > 0 || spec?.scopeSelector !== undefined) return undefined;
-  for (const [key, hard] of Object.entries<string>(status?.hard ?? {})) {
-    const used = status.used?.[key] ?? '0';
-    if (POD_RESOURCE.test(key) && quantityMilli(used) > quantityMilli(hard))
-      return `a stopped member could not start again, because ResourceQuota ${metadata.name} limits ${key} to ${hard}, and ${used} is used`;
-  }
-  return undefined;
-}
 
 const POD = { group: '', plural: 'pods' };
 

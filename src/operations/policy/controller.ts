@@ -37,15 +37,16 @@ import { Executor, type Observation } from './executor.ts';
 import { outdatedOf } from './fence.ts';
 import { HOLD_RENEWAL_MS, newHolds, withCurrentHolds } from './held-evictions.ts';
 import { inputsOf, isIdle } from './idle.ts';
+import { beginRestart } from './leader-restart.ts';
 import { isMemberStatusOutdated } from './members.ts';
 import { writePolicyMetrics } from './metrics.ts';
-import { whyNextStartDiffers } from './next-start.ts';
 import { isPartitionManaged, releasePartition } from './partition.ts';
 import { indexBySet, setKeysOf } from './policy-index.ts';
 import { QueryTimes } from './query-times.ts';
 import { PolicyReader, type PolicyTarget, readPolicyOf } from './reader.ts';
 import { about, progress } from './reasons.ts';
 import { RecentLogs } from './recent-logs.ts';
+import { whyRestartUnsafe } from './restart-effects.ts';
 import { withScaleUpFacts } from './scale-up/facts.ts';
 import type { KeepClaims } from './scale-up/run.ts';
 import { reconcileServices } from './services.ts';
@@ -102,6 +103,7 @@ export class DataPolicies {
   readonly #queue: WorkQueue;
   readonly #reader: PolicyReader;
   readonly #database: DatabaseClient;
+  readonly #actions: DatabaseClient;
   readonly #executor: Executor;
   readonly #cached: PolicyReader;
   readonly #logs: RecentLogs | undefined;
@@ -125,6 +127,7 @@ export class DataPolicies {
     this.#certificates = options.ports && new RecentCertificates(options.ports, options.clock, options.transport);
     this.#queries = new QueryTimes(options.clock);
     this.#database = new DatabaseClient({ ...options, transport: options.queryTransport ?? options.transport });
+    this.#actions = new DatabaseClient(options);
     this.#executor = new Executor({
       ...options,
       recorder: options.events.recorder({ component: 'data-policy' }),
@@ -347,9 +350,15 @@ export class DataPolicies {
     if (draft.switchover !== undefined) return decide(await this.#reader.withCordons(snapshot));
     const permit = newPermit(draft, snapshot);
     const restarts = permit?.reason === 'Update' || (permit?.reason === 'Stop' && draft.remove !== undefined);
-    if (permit === undefined || !restarts) return draft;
-    const nextStart = await whyNextStartDiffers(this.#database, found, permit.member);
-    return nextStart === null ? draft : decide({ ...snapshot, nextStart });
+    const isOverridden = permit?.reason === 'LetGo';
+    if (permit === undefined || !(restarts || isOverridden)) return draft;
+    const { member, reason } = permit;
+    const unsafe = restarts ? await whyRestartUnsafe(this.#database, found, member, reason === 'Update') : null;
+    const begun = unsafe
+      ? undefined
+      : await beginRestart(this.#actions, found, member, { isOverridden, pausesWrites: true });
+    const nextStart = unsafe ?? begun?.refusal;
+    return nextStart === undefined ? { ...draft, begun } : decide({ ...snapshot, nextStart });
   }
 
   async #observe(before: PolicyTarget): Promise<Observation> {

@@ -46,6 +46,14 @@ export class DatabaseClient {
     this.#options = options;
   }
 
+  get client(): Client {
+    return this.#options.client;
+  }
+
+  get transport(): MemberTransport {
+    return this.#options.transport;
+  }
+
   #access({ pods, snapshot: { facts, partners = [], spec } }: Target, profile: DataProfile): DatabaseAccess {
     const { client, transport } = this.#options;
     const running = ({ set }: SetFacts) => ({ set, pods: runningOf(set, pods) });

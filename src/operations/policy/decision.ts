@@ -8,6 +8,7 @@ import type { Pod } from '../base/observed.ts';
 import type { Reason } from '../base/reason.ts';
 import type { ScaleUpStatus } from '../base/scale-up.ts';
 import { withOverrideWarning } from './data-gates.ts';
+import type { Begun } from './leader-restart.ts';
 import { type Action, about, holding, progress, type Statement } from './reasons.ts';
 import type { PolicySnapshot } from './snapshot.ts';
 
@@ -44,6 +45,8 @@ export interface Decision {
    */
   readonly remove?: { readonly member: string; readonly uid: string };
   readonly switchover?: Switchover;
+  /** The copy that was kept for the restart that this decision permits. */
+  readonly begun?: Begun | undefined;
   /** A member to remove from the database's membership, and the remaining member that gets the request. */
   readonly removeVoter?: { readonly member: string; readonly id: string; readonly by: string };
   /** A deleted member, and a remaining member that must forget it. */

@@ -4,8 +4,8 @@ import { PODS } from '../../client/resources.ts';
 import { type ActionStatus, POLICY_ANNOTATION, type PolicyStatus } from '../base/data-policy.ts';
 import type { SetFacts } from '../base/facts/set-facts.ts';
 import { DatabaseClient, type DatabaseClientOptions } from './database-client.ts';
-import { type Decision, newPermit, type Switchover, switchoverFailed } from './decision.ts';
-import { beginRestart, followRestart, withRestart } from './leader-restart.ts';
+import { type Decision, type Switchover, switchoverFailed } from './decision.ts';
+import { followRestart, withRestart } from './leader-restart.ts';
 import { ownsPartitionField, recordedPartition, writePartition } from './partition.ts';
 import { objectOf, PolicyReader, type PolicyTarget } from './reader.ts';
 import { about, certificates, progress, type Statement } from './reasons.ts';
@@ -52,13 +52,7 @@ export class Executor {
    */
   async carryOut(found: Observation, decision: Decision, status: PolicyStatus): Promise<void> {
     const { remove, switchover, removeVoter, forget, action, step } = decision;
-    const permit = newPermit(decision, found.snapshot);
-    const isUpdate = permit?.reason === 'Update' || permit?.reason === 'LetGo';
-    // An earlier pod's copy stays on record until it has been judged.
-    const isFree = status.restart === undefined || status.restart.uid === permit?.uid;
-    const restarts = isUpdate && isFree && found.snapshot.facts.members.some(({ name }) => name === permit.member);
-    const begun = restarts ? await beginRestart(this.#database, found, permit.member, this.#options.clock) : undefined;
-    const next = begun ? withRestart(status, begun, found.snapshot.now) : status;
+    const next = decision.begun ? withRestart(status, decision.begun, found.snapshot.now) : status;
     await this.#store(found, next, decision.events, decision.overrideUsed === true);
     await this.#writePartitions(found, decision.partition);
     if (remove !== undefined) {

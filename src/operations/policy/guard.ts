@@ -5,8 +5,11 @@ import { controllerOf, keyOf, objectKey } from '../../client/meta.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { isStatus } from '../../schema/status.ts';
 import { type ActionStatus, DATA_POLICIES, type DataPolicy, type PolicyStatus } from '../base/data-policy.ts';
+import { isReady } from '../base/facts/pod-facts.ts';
 import type { Pod } from '../base/observed.ts';
 import type { Reason } from '../base/reason.ts';
+import { restartOf } from '../databases/day-two.ts';
+import { driverOf } from '../members/driver.ts';
 import { actionEvent } from './action-state.ts';
 import { type Amendment, amendSetUpdate, type SetUpdate } from './amend.ts';
 import { approvalOf } from './approval.ts';
@@ -14,17 +17,19 @@ import { DatabaseClient, type DatabaseClientOptions } from './database-client.ts
 import { type Switchover, switchoverFailed } from './decision.ts';
 import type { Observation } from './executor.ts';
 import { withFailedSwitchoverHeld, withHold } from './held-evictions.ts';
+import { type Begun, beginRestart, needsCopy, withRestart } from './leader-restart.ts';
 import { isLost, isTaintEviction } from './lost-node.ts';
-import { whyNextStartDiffers } from './next-start.ts';
 import { indexBySet } from './policy-index.ts';
 import { PolicyReader, type PolicyTarget, stateOf } from './reader.ts';
 import { about, gate, progress } from './reasons.ts';
 import { type Refusal, refusalOf } from './refusal.ts';
 import { mayBeRejected, whyChangeRejected } from './replace.ts';
+import { whyRestartUnsafe } from './restart-effects.ts';
 import { SlowQueries } from './slow-queries.ts';
-import type { PolicySnapshot } from './snapshot.ts';
+import { getsOtherRevision, type PolicySnapshot } from './snapshot.ts';
 import { withAnswers, withEvents, withPhase } from './status.ts';
 import { judgeStop, judgeWithoutQuery, type StopRequest, type Verdict } from './stop.ts';
+import { isStoppedByChange, whyBudgetRefuses } from './stop-context.ts';
 import { storeEvent, storeStatus, storeSwitchover } from './store.ts';
 import { admitWorkload } from './succession/admit.ts';
 import { followerToEvictFirst, lastLeaderEvent } from './switchovers.ts';
@@ -60,6 +65,9 @@ const RENEWAL_MS = 20_000;
 const NODES = /^system:node(:|$)/;
 const CONTROLLERS = /^system:(?!serviceaccount:(?!kube-system:))/;
 
+type Allowed = Verdict & { readonly kind: 'allowed'; readonly begun?: Begun | undefined };
+type Refused = Verdict & { readonly kind: 'refused' };
+
 interface GuardOptions extends DatabaseClientOptions {
   /**
    * Provides a cache of policies, which saves an API read for StatefulSets that have no policy. Pass this option only
@@ -76,7 +84,7 @@ export class Guard {
   readonly #reader: PolicyReader;
   readonly #database: DatabaseClient;
   readonly #slow: SlowQueries<Pick<PolicySnapshot, 'data'> & Pick<PolicyStatus, 'history'>>;
-  readonly #slowStarts: SlowQueries<Reason | null>;
+  readonly #slowStarts: SlowQueries<Begun | undefined>;
   readonly #policiesOf: ((set: string) => readonly DataPolicy[]) | undefined;
 
   constructor(options: GuardOptions) {
@@ -163,16 +171,14 @@ export class Guard {
       // deletes the pod directly. Deleting a PVC and then its pod is how users discard a volume on purpose.
       const isDeliberate = write.kind === 'delete' && !request.byController;
       const found = isDeliberate ? target : await this.#reader.withClaimsOf(pod, target);
-      let verdict = judgeWithoutQuery(pod, found.snapshot, request);
-      let { snapshot } = found;
-      if (verdict === null) {
-        const queried = await this.#queried(found, write);
-        snapshot = queried;
-        verdict = await this.#verdictOn(pod, { ...found, snapshot: queried }, request, write);
-        if (await this.#reader.hasChanged(found, metadata.name)) {
-          if (attempt < MAX_TRIES) continue;
-          verdict = { kind: 'refused', why: gate.ChangingTooFast({}) };
-        }
+      const early = judgeWithoutQuery(pod, found.snapshot, request);
+      const queried = early === null ? await this.#queried(found, write) : undefined;
+      const snapshot = queried ?? found.snapshot;
+      let verdict = early ?? (await this.#verdictOn(pod, { ...found, snapshot: queried! }, request, write));
+      if (verdict.kind === 'allowed') verdict = await this.#prepareRestart(pod, found, queried, verdict, write);
+      if (queried !== undefined && (await this.#reader.hasChanged(found, metadata.name))) {
+        if (attempt < MAX_TRIES) continue;
+        verdict = { kind: 'refused', why: gate.ChangingTooFast({}) };
       }
       try {
         if (verdict.kind === 'prepare' && !write.dryRun) await this.#prepare(found, verdict.action);
@@ -208,24 +214,53 @@ export class Guard {
         write.kind === 'evict' && verdict.kind === 'switchover' && followerToEvictFirst(verdict.switchover, placed);
       return member ? { kind: 'refused', why: gate.FollowerOnCordonedNode({ member }) } : verdict;
     }
-    if (draft.kind !== 'allowed' || snapshot.facts.condemned.includes(pod)) return draft;
-    const { clock } = this.#options;
+    return draft;
+  }
+
+  /**
+   * Makes the last checks of a stop that the gates allow, and keeps a leader's copy. An override and a recent permit of
+   * the controller need no query, so `queried` may be missing.
+   */
+  async #prepareRestart(
+    pod: Pod,
+    target: PolicyTarget,
+    queried: PolicySnapshot | undefined,
+    verdict: Allowed,
+    write: GuardedWrite,
+  ): Promise<Allowed | Refused> {
+    const { client, clock } = this.#options;
     const { name = '', uid = '' } = pod.metadata;
+    const { facts, profile, status } = target.snapshot;
+    const isOverridden = verdict.overrideUsed === true;
+    const mayKeepCopy = isOverridden && isReady(pod) && restartOf(profile?.name).copies !== undefined;
+    if ((queried === undefined && !mayKeepCopy) || facts.condemned.includes(pod)) return verdict;
+    if (profile === undefined || !driverOf(profile).runsScripts) return verdict;
+    if (await isStoppedByChange(client, name, target.snapshot)) return verdict;
+    const found = { ...target, snapshot: queried ?? (await this.#queried(target, write)) };
+    const state = [
+      target.set.metadata.generation,
+      target.policy.metadata.generation,
+      write.kind,
+      write.dryRun,
+      isOverridden,
+    ];
     const startedAt = clock.monotonic();
-    const why = await this.#slowStarts.ask(uid, `${found.set.metadata.generation}`, () =>
-      whyNextStartDiffers(this.#database, found, name),
-    );
+    const begun = await this.#slowStarts.ask(uid, state.join(), async () => {
+      const isRollout = write.kind === 'delete' && getsOtherRevision(pod, facts);
+      const unsafe = isOverridden ? null : await whyRestartUnsafe(this.#database, found, name, isRollout);
+      if (unsafe !== null) return { restart: undefined, refusal: unsafe };
+      if (write.dryRun || !needsCopy(this.#database, found, name)) return undefined;
+      const refusal = write.kind === 'evict' ? await whyBudgetRefuses(client, pod) : null;
+      if (refusal !== null) return { restart: undefined, refusal };
+      return beginRestart(this.#database, found, name, { isOverridden, pausesWrites: status.restart?.uid !== uid });
+    });
     write.onQuery?.(clock.monotonic() - startedAt);
-    return why === null ? draft : { kind: 'refused', why };
+    return begun?.refusal === undefined ? { ...verdict, begun } : { kind: 'refused', why: begun.refusal };
   }
 
   /** Stores the permit (the approval to disrupt this one member) in the policy's status, before the pod is deleted. */
-  #grant(
-    { policy, snapshot }: PolicyTarget,
-    verdict: Verdict & { readonly kind: 'allowed' },
-    write: GuardedWrite,
-  ): Promise<void> {
-    const { permit, overrideUsed = false } = verdict;
+  #grant({ policy, snapshot }: PolicyTarget, verdict: Allowed, write: GuardedWrite): Promise<void> {
+    const { permit, begun, overrideUsed = false } = verdict;
     const { history } = snapshot.status;
     const { status = {} } = policy;
     const { name: member = '' } = write.object.metadata;
@@ -245,7 +280,7 @@ export class Guard {
       ...(history?.every(({ lost }) => lost === undefined) && { history }),
       timeline: withEvents(status, [event], now),
     };
-    return storeStatus(this.#options.client, policy, next, overrideUsed);
+    return storeStatus(this.#options.client, policy, begun ? withRestart(next, begun, now) : next, overrideUsed);
   }
 
   /**

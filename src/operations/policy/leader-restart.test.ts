@@ -6,6 +6,8 @@ import { MARGIN_SECONDS } from './write-pause.ts';
 
 const REDIS = { ...PROFILES.find(({ name }) => name === 'redis')!, handOver: undefined };
 
+const BEGINNING = { isOverridden: false, pausesWrites: true };
+
 /** Prepares the rollout of a Redis master whose followers take `holdMs` to answer, while a client tries to write. */
 async function prepare(holdMs: number) {
   const snapshot = { ...snapshotOf({}, 'update'), profile: REDIS };
@@ -26,7 +28,7 @@ async function prepare(holdMs: number) {
     Object.assign(master, { saves: master.saves + 1, saved: master.writes, pausedUntil });
     return 'sealed\n';
   }
-  const outcome = await beginRestart({ exec }, { snapshot, pods }, 'web-0', { now: () => now });
+  const outcome = await beginRestart({ exec }, { snapshot, pods }, 'web-0', BEGINNING);
   expect(outcome).toEqual({ restart: expect.objectContaining({ member: 'web-0', phase: 'Kept' }) });
   return { ...master, pausedSeconds: (master.pausedUntil - now) / 1000 };
 }
@@ -41,4 +43,22 @@ it.each([
 
 it('saves a master only once if its followers answer promptly', async () => {
   expect(await prepare(100)).toMatchObject({ saves: 1 });
+});
+
+it.each([
+  ['keep-copy', {}, false, 'RestartIrreversible'],
+  ['hold-follower', {}, false, 'RestartIrreversible'],
+  ['keep-copy', { allowUnchecked: true }, false, undefined],
+  ['keep-copy', {}, true, undefined],
+])('if %s fails with %j and override %s, refuses with %s, and only else pauses writes', async (failing, rollout, isOverridden, code) => {
+  const snapshot = { ...snapshotOf({ rollout }), profile: REDIS };
+  const pods = snapshot.facts.members.map(({ pod }) => pod);
+  let isPaused = false;
+  async function exec(_: unknown, __: string, command: readonly string[]): Promise<string> {
+    if (command.includes(failing)) throw new Error('denied');
+    isPaused ||= command.at(-1) === `${30 + MARGIN_SECONDS}`;
+    return `/data/${command.at(-1)}\n/data/dump.rdb\n`;
+  }
+  const begun = await beginRestart({ exec }, { snapshot, pods }, 'web-0', { ...BEGINNING, isOverridden });
+  expect([begun.refusal?.reason, isPaused]).toEqual([code, code === undefined]);
 });

@@ -1,22 +1,21 @@
-// Follows a rollout's restart of a leader in `status.restart`, and puts its data back if it starts with other data. The
+// Follows the restart of a leader in `status.restart`, and puts its data back if it starts with other data. The
 // pod template is the user's, so the data goes to where the new settings look for it.
 
 import { isTerminating } from '../../api/shared/pod-state.ts';
-import type { Clock } from '../../base/clock.ts';
 import { parseTime } from '../../base/time.ts';
-import type { PolicyStatus, RestartStatus } from '../base/data-policy.ts';
+import type { DataCopy, PolicyStatus, RestartStatus } from '../base/data-policy.ts';
 import { ACCEPT_DATA } from '../base/data-policy.ts';
 import type { Reason } from '../base/reason.ts';
 import { shortened } from '../base/text.ts';
 import { whyDataLost } from '../members/history.ts';
 import type { DatabaseClient } from './database-client.ts';
 import type { Observation } from './executor.ts';
-import { about, progress } from './reasons.ts';
+import { about, gate, progress } from './reasons.ts';
 import { HOLD_SECONDS, RestartCopy } from './restart-copy.ts';
 import { governedMembers } from './sets.ts';
 import { leadersOf, reportOf } from './snapshot.ts';
 import { withEvents } from './status.ts';
-import { isSaveOutdated, MARGIN_SECONDS } from './write-pause.ts';
+import { MARGIN_SECONDS } from './write-pause.ts';
 
 const SAVE_MS = 60 * 60_000;
 
@@ -41,40 +40,68 @@ export function withRestart(
   };
 }
 
-/** Call it just before a member's update is approved. Undefined if it needs no copy. A failure does not hold the rollout. */
+/** How a restart was prepared. With `refusal`, it must not begin. */
+export interface Begun extends Outcome {
+  readonly refusal?: Reason;
+}
+
+interface Beginning {
+  /** The user has overridden the gates, so a failure does not hold the restart. */
+  readonly isOverridden: boolean;
+  /** False if the stop may well be refused after all, so that retries must not keep the writes paused. */
+  readonly pausesWrites: boolean;
+}
+
+/** Whether a restart of this member needs a copy. An earlier pod's copy stays on record until it has been judged. */
+export function needsCopy(database: DatabaseClient, found: Observation, member: string): boolean {
+  const { facts, spec, status } = found.snapshot;
+  const pod = facts.members.find(({ name }) => name === member)?.pod;
+  if (!pod || isTerminating(pod) || spec.allowDataLoss) return false;
+  const isFree = status.restart === undefined || status.restart.uid === pod.metadata.uid;
+  return isFree && new RestartCopy(database, found, member).isNeeded;
+}
+
+/** Call it just before a member's update, eviction or deletion is approved. Undefined if it needs no copy. */
 export async function beginRestart(
   database: DatabaseClient,
   found: Observation,
   member: string,
-  clock: Clock,
-): Promise<Outcome | undefined> {
-  const { profile, spec } = found.snapshot;
+  { isOverridden, pausesWrites }: Beginning,
+): Promise<Begun | undefined> {
+  if (!needsCopy(database, found, member)) return undefined;
+  const { profile, spec, status } = found.snapshot;
   const copies = new RestartCopy(database, found, member);
-  const pod = found.pods.find(({ metadata }) => metadata.name === member);
-  if (!copies.isNeeded || spec.allowDataLoss || pod === undefined) return undefined;
+  const pod = found.pods.find(({ metadata }) => metadata.name === member)!;
   const { uid = '' } = pod.metadata;
-  const seconds = `${(pod.spec.terminationGracePeriodSeconds ?? 30) + MARGIN_SECONDS}`;
-  const save = profile!.saveBeforeStop?.map((word) => (word === '{seconds}' ? seconds : word));
-  const saveAndKeep = async () => {
-    if (save && !reportOf(member, found.snapshot)?.appends) await database.exec(found, member, save, SAVE_MS);
-    return { savedAt: clock.now(), copy: await copies.keep(uid) };
-  };
+  const seconds = pausesWrites ? (pod.spec.terminationGracePeriodSeconds ?? 30) + MARGIN_SECONDS : 0;
+  const save = profile!.saveBeforeStop?.map((word) => (word === '{seconds}' ? `${seconds}` : word));
+  const mayGoOn = isOverridden || spec.allowUnchecked;
+  let copy: DataCopy | undefined;
+  let error: string | undefined;
   try {
-    const first = await saveAndKeep();
-    if (first.copy === undefined) return undefined;
-    const [error] = await copies.holdFollowers(HOLD_SECONDS);
-    const { copy } = isSaveOutdated(first.savedAt, clock.now()) ? await saveAndKeep() : first;
-    if (copy === undefined) return undefined;
-    return {
-      restart: { ...copy, member, uid, phase: 'Kept' },
-      ...(error && { why: progress.RestartUnprotected({ member, error }) }),
-    };
-  } catch (error) {
-    return {
-      restart: undefined,
-      why: progress.RestartUnprotected({ member, error: shortened((error as Error).message) }),
-    };
+    // The save pauses writes, so it comes after everything that may be slow, or may fail at each attempt.
+    copy = await copies.keep(uid);
+    [error] = await copies.holdFollowers(HOLD_SECONDS);
+  } catch (thrown) {
+    error = (thrown as Error).message;
   }
+  if (save && !reportOf(member, found.snapshot)?.appends && (error === undefined || mayGoOn))
+    try {
+      await database.exec(found, member, save, SAVE_MS);
+      copy = await copies.keep(uid);
+    } catch (thrown) {
+      error ??= (thrown as Error).message;
+    }
+  const refusal = error === undefined || mayGoOn ? undefined : gate.RestartIrreversible({ error: shortened(error) });
+  if (refusal !== undefined || copy === undefined) await copies.holdFollowers(0);
+  if (refusal !== undefined) {
+    if (copy !== undefined && status.restart === undefined) await copies.discardIfProved(copy, { wasStopped: false });
+    return { restart: undefined, refusal };
+  }
+  return {
+    restart: copy && { ...copy, member, uid, phase: 'Kept' },
+    ...(error && { why: progress.RestartUnprotected({ member, error: shortened(error) }) }),
+  };
 }
 
 /**

@@ -1,11 +1,9 @@
 // Asks a server what it would load at its next start.
 
 import { readSources } from '../accounts/sources.ts';
-import type { Context } from '../base/context.ts';
 import { changesWithPod, mountHolding, outlivesPod } from '../base/facts/lasting.ts';
 import type { Container, Pod, StatefulSet } from '../base/observed.ts';
 import { unlessForbidden } from '../base/reads.ts';
-import type { Reason } from '../base/reason.ts';
 import { shortened } from '../base/text.ts';
 import { restartOf } from '../databases/day-two.ts';
 import type { Restart, SideEffects } from '../databases/restart/driver.ts';
@@ -14,11 +12,10 @@ import { driverOf } from '../members/driver.ts';
 import { containerFor } from '../members/index.ts';
 import type { DatabaseClient } from './database-client.ts';
 import { canSwitchOver } from './gates.ts';
-import { gate } from './reasons.ts';
 import { allMembers } from './sets.ts';
 import { type PolicySnapshot, reportOf } from './snapshot.ts';
 
-interface Queried {
+export interface Queried {
   readonly pods: readonly Pod[];
   readonly snapshot: PolicySnapshot;
 }
@@ -72,26 +69,22 @@ export async function byNextStart(
 }
 
 /** The text of a pod template, and of the ConfigMaps and Secrets that it uses, as far as the user may read them. */
-async function declaredBy(context: Context, set: StatefulSet): Promise<string> {
-  const sources = await readSources(context, set.metadata.namespace ?? '', [set]).catch(unlessForbidden);
+async function declaredBy(database: DatabaseClient, set: StatefulSet): Promise<string> {
+  const sources = await readSources(database, set.metadata.namespace ?? '', [set]).catch(unlessForbidden);
   const files = [...(sources?.values() ?? [])].flatMap((entries) => Object.values(entries));
   return [JSON.stringify(set.spec.template.spec).replaceAll('\\n', ' '), ...files].join('\n');
 }
 
 /** Finds the running settings of a member that a restart would change. */
-export async function bySettings(
-  database: DatabaseClient,
-  context: Context,
-  view: Queried,
-  member: string,
-): Promise<SideEffects> {
+export async function bySettings(database: DatabaseClient, view: Queried, member: string): Promise<SideEffects> {
   const check = restartOf(view.snapshot.profile?.name).settings;
   if (check === undefined) return { dangers: [], notes: [] };
   return database.exec(view, member, check.command).then(
-    (printed) => check.judge(printed, member, () => declaredBy(context, view.snapshot.facts.set)),
+    (printed) => check.judge(printed, member, () => declaredBy(database, view.snapshot.facts.set)),
     ({ message }: Error) => ({
       notes: [],
-      dangers: [`it is not known whether ${member} keeps its settings: ${shortened(message)}`],
+      dangers: [],
+      unknowns: [`it is not known whether ${member} keeps its settings: ${shortened(message)}`],
     }),
   );
 }
@@ -112,36 +105,15 @@ export async function byReconnection(
   );
   const tryLogin = (name: string): Promise<SideEffects> =>
     database.exec(view, name, reconnect).then(
-      (printed) => judgeReconnect(printed, name),
+      (printed) => {
+        const found = judgeReconnect(printed, name);
+        // The member's own next start may get a working login from edited settings.
+        return name === member ? { ...found, untried: found.dangers } : found;
+      },
       ({ message }: Error) => ({
         dangers: [`it is not known whether ${name} can connect to its source again: ${shortened(message)}`],
         notes: [],
       }),
     );
   return Promise.all(connected.map(({ name }) => tryLogin(name)));
-}
-
-/**
- * Why a leader would not come back with its data. This is too costly for every query, so a DataPolicy asks last, once
- * the other gates are open. It does not ask a follower, whose data is on the leader too.
- */
-export async function whyNextStartDiffers(
-  database: DatabaseClient,
-  found: Queried,
-  member: string,
-): Promise<Reason | null> {
-  const { snapshot, pods } = found;
-  const pod = pods.find(({ metadata }) => metadata.name === member);
-  if (pod === undefined || snapshot.spec.allowDataLoss || reportOf(member, snapshot)?.role !== 'leader') return null;
-  // A custom profile may have the name of a built-in one, whose scripts need not work in its containers.
-  if (snapshot.profile === undefined || !driverOf(snapshot.profile).runsScripts) return null;
-  // A manager that returned during the restart could promote a second leader.
-  const unmanaged = allMembers(snapshot).length > 1 ? await database.whyNotManaged(snapshot) : null;
-  if (unmanaged?.reason === 'FailoverManagerDown') return gate.NextStartDiffers({ error: unmanaged.message });
-  const effects = [
-    await byNextStart(database, found, snapshot.facts.set, pod),
-    ...(await byReconnection(database, found, member)),
-  ];
-  const [error] = effects.flatMap(({ dangers }) => dangers);
-  return error === undefined ? null : gate.NextStartDiffers({ error });
 }

@@ -51,6 +51,7 @@ const inShard = ({ shard }: LeaderChange): string => (shard === undefined ? '' :
 const detail = (error: string | undefined): string => (error === undefined ? '' : `: ${error}`);
 const hasFormat = ({ members, format }: Formats): string =>
   `${listed(members)} ${members.length === 1 ? 'has' : 'have'} data in format ${format}`;
+const KEEPS_ROLES = 'pass --accept role-reset to a change, or set rollout.allowUnchecked in its DataPolicy';
 const FORMAT_FIX = 'Use an image that can read it, or restore an earlier backup';
 const restartsEmpty = (why: string, { hasFollowers }: Restart): string =>
   `it is the leader and ${why}, so it may restart empty${hasFollowers ? ' and its followers would replicate that' : ''}. Make it persist its data on a volume, in a way that its next start reads, or set rollout.allowDataLoss`;
@@ -91,6 +92,18 @@ export const gate = reasons({
   NoSwitchoverCandidate: (p: { candidates: readonly string[] }) =>
     `it is the leader, and no follower is ready to take over: ${listed(p.candidates)} must first apply the received log`,
   NextStartDiffers: (p: { error: string }) => `it may not come back with its data: ${p.error}`,
+  SettingsUntried: (p: { error: string; name: string }) =>
+    `${p.error}. Undo that edit, or apply it on purpose with "kubectl rollout restart sts/${p.name}"`,
+  RestartUnchecked: (p: { error: string }) =>
+    `${p.error}. Let that check run, or set rollout.allowUnchecked to restart without it`,
+  RestartIrreversible: (p: { error: string }) =>
+    `it is the leader, and its data cannot be kept safe from its next start: ${p.error}. Fix that, or set rollout.allowUnchecked`,
+  BudgetExhausted: (p: { name: string }) => `PodDisruptionBudget ${p.name} allows no disruption now`,
+  MemberUnsteady: (p: Member) => `${p.member} has crashed repeatedly, and has not stayed up for a minute since`,
+  RolesManagedElsewhere: (p: { leader: string; manager: string }) =>
+    `${p.leader} leads, and it is not known whether ${p.manager} makes a restarted member follow the leader. If it does, ${KEEPS_ROLES}`,
+  RolesChangedByHand: (p: { leader: string; first: string }) =>
+    `${p.leader} leads instead of ${p.first}, and this set holds no elections, so a restart may bring the former roles back and leave two leaders. If the members keep their roles across a restart, ${KEEPS_ROLES}`,
   FollowerOnCordonedNode: (p: { member: string }) =>
     `it is the leader, and a switchover could go to ${p.member}, whose node is being drained too. It waits briefly for that member to move`,
   SwitchoverPending: (p: Switchover & { isFollower?: boolean }) =>

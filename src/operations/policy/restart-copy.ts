@@ -1,5 +1,5 @@
 // Makes the restart of a leader reversible, if its data depends on how it next starts. A copy is kept out of that start's
-// reach, and the followers may not copy the leader until it is seen to have its data. Changes and rollouts both use this.
+// reach, and the followers may not copy the leader until it is seen to have its data. Every kind of stop uses this.
 
 import { posix } from 'node:path';
 import type { DataCopy } from '../base/data-policy.ts';

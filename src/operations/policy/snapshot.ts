@@ -1,8 +1,8 @@
 import type { PolicySpec, PolicyStatus } from '../base/data-policy.ts';
-import { isAvailable, isTerminating } from '../base/facts/pod-facts.ts';
+import { isAvailable, isTerminating, revisionLabel } from '../base/facts/pod-facts.ts';
 import type { Member, SetFacts } from '../base/facts/set-facts.ts';
 import type { MemberFacts, SetDataFacts } from '../base/member-facts.ts';
-import type { StatefulSet } from '../base/observed.ts';
+import type { Pod, StatefulSet } from '../base/observed.ts';
 import type { Reason } from '../base/reason.ts';
 import type { DataProfile } from '../databases/profile.ts';
 import { whyNotHealthy } from '../members/health.ts';
@@ -50,7 +50,7 @@ export interface PolicySnapshot extends ObjectSnapshot {
    * resize`, which have already made that check while planning.
    */
   readonly acceptsSideEffects?: boolean;
-  /** What `whyNextStartDiffers` found for the member that is next to be updated. */
+  /** What `whyRestartUnsafe` or `beginRestart` found for the member that is next to be updated. */
   readonly nextStart?: Reason;
   readonly scaleUp?: ScaleUpFacts;
   /** One for each metric of the analysis, if they were due. */
@@ -75,6 +75,14 @@ export const isObserved = ({ set, updateRevision }: SetFacts): boolean =>
 /** Whether a pod created at this index now could get the newest template. */
 export const getsNewTemplate = (index: number, facts: SetFacts): boolean =>
   !isObserved(facts) || index >= facts.partition || facts.currentRevision === facts.updateRevision;
+
+/** Whether this member's pod would be replaced by one with a newer template. */
+export function getsOtherRevision(pod: Pod, facts: SetFacts): boolean {
+  const index = facts.members.findIndex((member) => member.pod === pod);
+  return (
+    index >= 0 && getsNewTemplate(index, facts) && (!isObserved(facts) || revisionLabel(pod) !== facts.updateRevision)
+  );
+}
 
 /** Why a member is not serving, as far as Kubernetes knows. */
 export function whyUnavailable({ name: member, pod }: Member, { facts, now }: ObjectSnapshot): Reason | null {

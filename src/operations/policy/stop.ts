@@ -6,6 +6,7 @@ import { whyDataLost } from '../members/history.ts';
 import { irreplaceable, whyOtherObjects } from '../members/may-stop.ts';
 import { errorOf, responds } from '../members/verdicts.ts';
 import { drainGate, preparationOf } from './actions.ts';
+import { backupGate } from './backup-gate.ts';
 import { databaseGate, restartGate, withoutProfile } from './data-gates.ts';
 import { type GateResult, isStale, isSwitchover, permitFor, type Switchover } from './decision.ts';
 import { formatBarrier } from './format-barrier.ts';
@@ -19,6 +20,7 @@ import { allMembers, governedMembers, isStopped } from './sets.ts';
 import {
   dataImage,
   getsNewTemplate,
+  getsOtherRevision,
   imageOf,
   isObserved,
   type ObjectSnapshot,
@@ -28,6 +30,7 @@ import {
   whyUnhealthy,
 } from './snapshot.ts';
 import { pendingSwitchover } from './switchovers.ts';
+import { lossByTemplate } from './template-loss.ts';
 import { isDown, isPrepared, stopGate } from './verdict-gates.ts';
 
 /** A request to evict or delete a member's pod. */
@@ -231,7 +234,12 @@ export function judgeStop(pod: Pod, snapshot: PolicySnapshot, request: StopReque
   if (data === null || (data.verdicts !== true && report?.role == null))
     return refused(gate.ReadyButStateUnknown(errorOf(report)));
   const needed = irreplaceable(data, spec.maxLag).find((each) => each.name === name);
-  const closed = needed?.why ?? databaseGate(snapshot) ?? otherUnhealthy(name, snapshot) ?? restartGate(pod, snapshot);
+  const closed =
+    needed?.why ??
+    databaseGate(snapshot) ??
+    otherUnhealthy(name, snapshot) ??
+    restartGate(pod, snapshot) ??
+    templateGate(pod, snapshot);
   if (closed !== null || data.verdicts === true) return restart(closed, pod, snapshot);
   return restart(stepDownGate(name, snapshot) ?? lossOnRestart(pod, snapshot), pod, snapshot);
 }
@@ -260,6 +268,12 @@ function restart(closed: GateResult, pod: Pod, snapshot: PolicySnapshot): Verdic
   if (stored?.member === undefined || isPrepared(pod, snapshot)) return { kind: 'prepare', action };
   return refused(gate.ActionInProgress({ operation: stored.name, member: stored.member }));
 }
+
+/** With `OnDelete` or a paused policy, any stop may also update the member. */
+const templateGate = (pod: Pod, snapshot: PolicySnapshot): Reason | null =>
+  isObserved(snapshot.facts) && getsOtherRevision(pod, snapshot.facts)
+    ? (lossByTemplate(pod, snapshot) ?? backupGate(snapshot))
+    : null;
 
 const voterGate = (name: string, snapshot: PolicySnapshot): Reason | null =>
   isVoter(name, snapshot) ? gate.StillVoter({ automatic: !snapshot.spec.paused && !snapshot.facts.onDelete }) : null;

@@ -35,7 +35,7 @@ async function effectsOn(pod: Pod, world: World, context: Context): Promise<read
   const database = new DatabaseClient({ client, clock, transport: memberTransport(client, clock, undefined, context) });
   const found = [
     await byNextStart(database, view, set, pod),
-    await bySettings(database, context, view, pod.metadata.name ?? ''),
+    await bySettings(database, view, pod.metadata.name ?? ''),
   ];
   return found.flatMap(({ dangers, notes, unknowns = [] }) => [...dangers, ...notes, ...unknowns]);
 }

@@ -60,6 +60,13 @@ function operationIn({ kind, metadata, data }: KubeObject, now: number): Operati
   };
 }
 
+/** The member that a journal's change is stopping. Undefined if that change is not running. */
+export function memberStoppedBy({ data }: KubeObject, now: number): unknown {
+  const { state = '', holder, updatedAt } = (data ?? {}) as Readonly<Record<string, string>>;
+  const { disruption } = parsedObject<{ readonly disruption?: { readonly member?: unknown } }>(state) ?? {};
+  return isAlive({ holder, updatedAt: Number(updatedAt) }, now) ? disruption?.member : undefined;
+}
+
 /** An unfinished rotation is left out while a change, which may be that rotation, has the workload's lock. */
 export function operationsIn(namespace: string | undefined, { observed, now }: World): readonly Operation[] {
   const objects = observed.written ? [] : (observed.beside ?? []);

@@ -27,7 +27,10 @@ export async function announceSwitchover({ context }: Run, view: View, switchove
       return await storeSwitchover(client, policy, switchover, clock.now());
     } catch (error) {
       if (isStatus(error, 'Forbidden'))
-        return context.warn('you may not update the DataPolicy, so it does not hold evictions during the switchover');
+        return context.warn(
+          'fallback',
+          'you may not update the DataPolicy, so it does not hold evictions during the switchover',
+        );
       if (!isStatus(error, 'Conflict') || tries === MAX_TRIES) throw error;
     }
   }

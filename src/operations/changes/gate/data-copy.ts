@@ -5,7 +5,7 @@ import type { DataCopy } from '../../base/data-policy.ts';
 import { shortened } from '../../base/text.ts';
 import type { MemberStop } from '../../custody/clean-stop.ts';
 import { recordsLoss } from '../../custody/losses.ts';
-import { accepts, flagFor } from '../../custody/risks.ts';
+import { accepts, flagFor, refuseUnlessAccepted } from '../../custody/risks.ts';
 import { appendedHint, progress } from '../../policy/reasons.ts';
 import { HOLD_SECONDS, RestartCopy } from '../../policy/restart-copy.ts';
 import { reportOf } from '../../policy/snapshot.ts';
@@ -23,33 +23,48 @@ export class ChoiceNeeded extends OperationError {}
 
 const copiesIn = (run: Run, view: View, member: string): RestartCopy => new RestartCopy(databaseOf(run), view, member);
 
+/** A hold that is only renewed may fail, because the member's start is judged before the followers matter. */
 async function holdFollowers({ context }: Run, copies: RestartCopy, seconds: number | 'always'): Promise<void> {
-  const what =
-    seconds === 0 ? 'may not connect to its leader for a while' : 'may copy a leader that starts with other data';
-  for (const failure of await copies.holdFollowers(seconds)) context.warn(`a follower ${what} (${failure})`);
+  for (const failure of await copies.holdFollowers(seconds)) {
+    if (seconds === 0) context.warn('fallback', `a follower may not connect to its leader for a while (${failure})`);
+    if (seconds === 'always')
+      context.harm('lost-data', `a follower may copy a leader that has started with other data (${failure})`);
+  }
 }
 
 /** Ends the holds that a failed restart has left. */
 export const releaseFollowers = (run: Run, view: View): Promise<void> => holdFollowers(run, copiesIn(run, view, ''), 0);
 
-/** Returns whether there is a copy. If none can be made, the change goes on with a warning. */
-async function makeCopy({ context, journal }: Run, copies: RestartCopy, member: string): Promise<boolean> {
-  const copy = await copies
-    .keep(journal.state.disruption!.uid)
-    .catch(({ message }: Error) =>
-      context.warn(`no copy of the data of ${member} can be kept during its restart: ${shortened(message)}`),
-    );
-  if (copy) await journal.save({ disruption: { ...journal.state.disruption!, copy } });
-  return Boolean(copy);
-}
-
-/** Call it for a leader that is saved and about to stop. */
-export async function keepCopy(run: Run, view: View, member: string, stop: MemberStop | undefined): Promise<void> {
+/**
+ * Call it for a leader that is saved and about to stop. A cure goes on without a copy, because a full volume has no
+ * room for one. @throws OperationError if the restart would not be reversible, and the user has not accepted that
+ */
+export async function keepCopy(
+  run: Run,
+  view: View,
+  member: string,
+  stop: MemberStop | undefined,
+  isCure: boolean,
+): Promise<void> {
+  const { context, journal } = run;
+  const { allowDataLoss, allowUnchecked } = view.snapshot.spec;
   const copies = copiesIn(run, view, member);
   if (!copies.isNeeded) return;
-  if (await makeCopy(run, copies, member)) await holdFollowers(run, copies, HOLD_SECONDS);
+  const unprotected = (error: string): undefined => {
+    context.signal.throwIfAborted();
+    const { message } = progress.RestartUnprotected({ member, error: shortened(error) });
+    if (allowDataLoss || allowUnchecked) context.warn('accepted', message);
+    else if (isCure) context.warn('fallback', message);
+    else refuseUnlessAccepted(context, 'side-effects', message);
+  };
+  const makeCopy = async (): Promise<boolean> => {
+    const copy = await copies.keep(journal.state.disruption!.uid).catch(({ message }: Error) => unprotected(message));
+    if (copy) await journal.save({ disruption: { ...journal.state.disruption!, copy } });
+    return copy !== undefined;
+  };
+  if (await makeCopy()) for (const failure of await copies.holdFollowers(HOLD_SECONDS)) unprotected(failure);
   // A follower on a dead node takes longer to fail than the leader's writes stay paused.
-  if (await stop?.saveIfOutdated()) await makeCopy(run, copies, member);
+  if (await stop?.saveIfOutdated()) await makeCopy();
 }
 
 export const whereKept = (member: string, { path, source }: DataCopy): string =>
@@ -98,7 +113,7 @@ async function withFreshHistory(run: Run, member: string): Promise<RestartCopy> 
   const { memory } = journal.state;
   const history = (memory?.history ?? []).filter((each) => each.member !== member);
   journal.state = { ...journal.state, memory: { ...memory, history } };
-  context.warn(
+  context.note(
     `${member} has far fewer keys than before its restart. It loaded them all, and clients have deleted some`,
   );
   return copiesIn(run, await look(run), member);
@@ -153,10 +168,15 @@ export async function confirmStart(run: Run, member: string, copy: DataCopy, isW
 export async function discardIfProved(run: Run, member: string, copy: DataCopy, wasStopped = true): Promise<void> {
   const view = await look(run);
   const copies = copiesIn(run, view, member);
-  if (reportOf(member, view.snapshot)?.persistent === false) run.context.warn(progress.PersistenceEnded({ member }));
+  if (reportOf(member, view.snapshot)?.persistent === false) {
+    const ended = progress.PersistenceEnded({ member });
+    if (view.snapshot.spec.allowDataLoss) run.context.warn('accepted', ended);
+    else run.context.harm('lost-data', ended);
+  }
   if (!wasStopped) await holdFollowers(run, copies, 0);
   if (!(await copies.discardIfProved(copy, { wasStopped })))
     run.context.warn(
+      'left-behind',
       `${whereKept(member, copy)}, because it is not seen to have loaded the same files. Check its data`,
     );
 }

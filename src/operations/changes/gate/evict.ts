@@ -11,7 +11,9 @@ import { evictPod } from '../../custody/effects.ts';
 import { underLock } from '../../custody/permits.ts';
 import { accepts, flagFor } from '../../custody/risks.ts';
 import { containerFor } from '../../members/index.ts';
+import { whyUnsteady } from '../../policy/crash-loop.ts';
 import { refusalReason } from '../../policy/refusal.ts';
+import { whyRolesMayRevert } from '../../policy/role-reset.ts';
 import { allMembers } from '../../policy/sets.ts';
 import { reportOf } from '../../policy/snapshot.ts';
 import { permissions } from '../../workload/permissions.ts';
@@ -22,11 +24,11 @@ import { keepCopy } from './data-copy.ts';
 import { startsFailover, untilReplaced } from './failover.ts';
 import { type Cure, judgeOfCure } from './full-volume.ts';
 import { hold, release, untilStopped } from './hold.ts';
-import { downtimeOf, type Judge, judgeRestart, whyNotBack, whyRolesMayRevert } from './judge.ts';
+import { downtimeOf, type Judge, judgeRestart, whyNotBack } from './judge.ts';
 import { keepLogFor } from './keep-log.ts';
 import { overridePolicy, withdrawOverride } from './override.ts';
 import { checkNewPods, checkSideEffects, type Intent } from './side-effects.ts';
-import { soak, whyUnsteady } from './soak.ts';
+import { soak } from './soak.ts';
 import { whyStuck } from './stuck.ts';
 import { databaseOf, look, memberIn, type View } from './view.ts';
 
@@ -42,8 +44,15 @@ const PASSING = [
   'ChangingTooFast',
 ];
 
-/** A change makes this check itself, with the template that the member will get. */
-const NEXT_START = 'NextStartDiffers';
+/** A change makes these checks itself, with the template that the member will get. A policy skips them once it has begun. */
+const LAST_CHECKS = [
+  'NextStartDiffers',
+  'SettingsUntried',
+  'RestartUnchecked',
+  'MemberUnsteady',
+  'RolesManagedElsewhere',
+  'RolesChangedByHand',
+];
 
 /** The refusals to stop a leader whose data would not survive. */
 const VOLATILE = [
@@ -80,7 +89,7 @@ export interface Gate {
 const usualJudge =
   ({ options }: Run, gate: Gate): Judge =>
   (member, snapshot) => {
-    const why = accepts(options, 'role-reset') ? null : whyRolesMayRevert(snapshot);
+    const why = accepts(options, 'role-reset') || snapshot.spec.allowUnchecked ? null : whyRolesMayRevert(snapshot);
     if (why !== null) return { kind: 'refused', why };
     return (judgeOfCure(member, snapshot, gate.cure) ?? judgeRestart)(member, snapshot);
   };
@@ -116,7 +125,6 @@ const answersOf = ({ options }: Run, view: View, name: string, gate: Gate): read
   ...(gate.answers ?? []),
   ...(judgeOfCure(memberIn(view, name), view.snapshot, gate.cure) ? ANY_REFUSAL : []),
   ...(accepts(options, 'volatile-data') ? VOLATILE : []),
-  ...(accepts(options, 'side-effects') ? [NEXT_START] : []),
 ];
 
 /** The override is not offered for a leader that fails to save, because it would lose writes that a larger volume keeps. */
@@ -134,7 +142,7 @@ async function obstacleTo(run: Run, view: View, name: string, gate: Gate) {
   const isAnswered = verdict.kind !== 'refused' && isAmong(answers, why?.reason);
   if (why === null || isAnswered) return null;
   if (why.reason === 'PermitInUse') return whyPermitIsStuck(view);
-  return PASSING.includes(why.reason) || why.reason === NEXT_START ? null : withOverride(why);
+  return PASSING.includes(why.reason) || LAST_CHECKS.includes(why.reason) ? null : withOverride(why);
 }
 
 /**
@@ -261,7 +269,7 @@ export async function evictMember(run: Run, name: string, gate: Gate, holds: boo
     if (report?.role === 'follower' && !isRepair) await keepLogFor(run, name, view.snapshot);
     stop = await prepareLeader(run, view, name, gate);
     // A member that is held gets other volumes, and its present ones are kept.
-    if (!holds) await keepCopy(run, view, name, stop);
+    if (!holds) await keepCopy(run, view, name, stop, isCure);
     failsOver = !isRepair && startsFailover(name, view.snapshot);
     if (holds || failsOver || stop?.mayLoseWrites) await hold(run, pod);
     const refusal = await evict(run, pod, false);

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import { over } from '../../base/testing/objects.ts';
 import { roleGate } from '../../policy/gates.ts';
+import { whyRolesMayRevert } from '../../policy/role-reset.ts';
 import { KINDS, snapshotOf } from '../../policy/testing/scene.ts';
-import { whyRolesMayRevert } from './judge.ts';
 
 const image = 'bitnamilegacy/postgresql-repmgr:17';
 const UNKNOWN = ['SwitchoverUnsupported', 'RolesManagedElsewhere'];

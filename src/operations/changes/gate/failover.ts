@@ -39,7 +39,7 @@ export async function untilReplaced(run: Run, name: string): Promise<PolicySnaps
     snapshot = (await look(run)).snapshot;
     if (leadersOf(snapshot).some((leader) => leader !== name)) return null;
     if (clock.monotonic() < deadline) return `the failover manager has not replaced ${name} yet`;
-    run.context.warn(`no member has taken over from ${name}, so it starts again without a failover`);
+    run.context.warn('fallback', `no member has taken over from ${name}, so it starts again without a failover`);
     return null;
   };
   await waitUntil(run, `another member has taken over from ${name}`, obstacle, 2 * FAILOVER_MS);
@@ -92,6 +92,6 @@ export class RoleWatch {
       throw new OperationError(
         `${loss}. Check the data, and run the command again. If no client writes to a member that has just started, pass ${flagFor('role-reset')}`,
       );
-    this.#run.context.warn(loss);
+    this.#run.context.warn('accepted', loss);
   }
 }

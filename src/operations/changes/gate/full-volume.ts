@@ -7,6 +7,7 @@ import { whyDiverged } from '../../members/lineage.ts';
 import { whyRestartDiscards } from '../../members/may-stop.ts';
 import { databaseGate, restartGate, whyNotProvenDown } from '../../policy/data-gates.ts';
 import { canSwitchOver } from '../../policy/gates.ts';
+import { isChoked } from '../../policy/restart-effects.ts';
 import { allMembers } from '../../policy/sets.ts';
 import { leadersOf, type PolicySnapshot, reportOf } from '../../policy/snapshot.ts';
 import { type Judge, judgeRestart, verdictFrom, whyBusy } from './judge.ts';
@@ -17,14 +18,6 @@ export interface Cure {
   readonly canRescue?: (member: Member, snapshot: PolicySnapshot) => boolean;
   /** This change has just rescued the leader, at a time when no follower had data of its own. */
   readonly followsRescue?: boolean;
-}
-
-/** Whether a full volume keeps a member from answering, and the member holds nothing only in memory. */
-export function isChoked(name: string, snapshot: PolicySnapshot): boolean {
-  const { data, profile } = snapshot;
-  const { role, cannotSave } = reportOf(name, snapshot) ?? {};
-  const hasQuorum = data?.votes === true || data?.verdicts === true;
-  return role === null && cannotSave === true && !hasQuorum && profile?.saveBeforeStop === undefined;
 }
 
 /** Whether the member is a leader that cannot save, that this cure saves, and that no other member would replace. */

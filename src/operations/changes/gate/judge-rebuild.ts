@@ -11,10 +11,11 @@ import { trouble } from '../../members/reasons.ts';
 import { errorOf, responds } from '../../members/verdicts.ts';
 import { databaseGate, withoutProfile } from '../../policy/data-gates.ts';
 import { gate, health, oneAtATime, unlessDowntimeAllowed } from '../../policy/reasons.ts';
+import { whyRolesMayRevert } from '../../policy/role-reset.ts';
 import { allMembers } from '../../policy/sets.ts';
 import { leadersOf, type PolicySnapshot, reportOf, whyUnhealthy } from '../../policy/snapshot.ts';
 import { hasMore } from '../../workload/choose-source.ts';
-import { type Judge, judgeRestart, verdictFrom, whyBusy, whyRolesMayRevert } from './judge.ts';
+import { type Judge, judgeRestart, verdictFrom, whyBusy } from './judge.ts';
 
 const FORCE = `To rebuild it anyway, pass ${flagFor('replica-data')}; its old volume is kept`;
 

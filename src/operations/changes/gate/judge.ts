@@ -4,10 +4,7 @@ import { revisionLabel } from '../../base/facts/pod-facts.ts';
 import type { Member } from '../../base/facts/set-facts.ts';
 import { YES } from '../../base/member-facts.ts';
 import { type Reason, reasons } from '../../base/reason.ts';
-import { flagFor } from '../../custody/risks.ts';
-import { electsLeader } from '../../databases/failover.ts';
 import { neededMembers } from '../../members/may-stop.ts';
-import { failoverManagerOf } from '../../members/recognize.ts';
 import { backupGate } from '../../policy/backup-gate.ts';
 import { databaseGate, withoutProfile } from '../../policy/data-gates.ts';
 import { outdatedOf } from '../../policy/fence.ts';
@@ -30,29 +27,6 @@ const busy = reasons({
   RolloutUnfinished: (p: { name: string }) => `a rollout of sts/${p.name} is unfinished`,
   ScaleDownUnfinished: (p: { name: string }) => `sts/${p.name} is being scaled down`,
 });
-
-const roles = reasons({
-  RolesManagedElsewhere: (p: { leader: string; manager: string }) =>
-    `${p.leader} leads, and it is not known whether ${p.manager} makes a restarted member follow the leader. If it does, pass ${flagFor('role-reset')}`,
-  RolesChangedByHand: (p: { leader: string; first: string }) =>
-    `${p.leader} leads instead of ${p.first}, and this set holds no elections, so a restart may bring the former roles back and leave two leaders. If the members keep their roles across a restart, pass ${flagFor('role-reset')}`,
-});
-
-/**
- * Returns a reason if a restart could undo a manual failover, and otherwise null. Where the database does not elect its
- * leader, startup scripts often make the first member the leader. If another member leads now, a restart may therefore
- * leave two leaders.
- */
-export function whyRolesMayRevert(snapshot: PolicySnapshot): Reason | null {
-  const { data, facts, profile } = snapshot;
-  const [first = '', ...rest] = facts.members.map(({ name }) => name);
-  const [leader = '', second] = leadersOf(snapshot);
-  const isElected =
-    data?.votes || data?.verdicts || canSwitchOver(leader, snapshot) || electsLeader(facts.set, profile?.name);
-  if (isElected || data?.independent || second !== undefined || !rest.includes(leader)) return null;
-  const manager = failoverManagerOf(facts.set, profile?.name);
-  return manager ? roles.RolesManagedElsewhere({ leader, manager }) : roles.RolesChangedByHand({ leader, first });
-}
 
 export type Judge = (member: Member, snapshot: PolicySnapshot) => Verdict;
 

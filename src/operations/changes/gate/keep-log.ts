@@ -40,7 +40,10 @@ export async function keepLogFor(
   } catch (error) {
     context.signal.throwIfAborted();
     const why = shortened((error as Error).message);
-    context.warn(`${source} cannot keep its log for ${name} (${why}). If it removes that log, ${name} needs a rebuild`);
+    context.warn(
+      'fallback',
+      `${source} cannot keep its log for ${name} (${why}). If it removes that log, ${name} needs a rebuild`,
+    );
   }
 }
 
@@ -59,6 +62,6 @@ export async function releaseLog({ keptLogs }: Run, name: string): Promise<strin
 export async function releaseLogs(run: Run): Promise<void> {
   for (const name of [...run.keptLogs.keys()]) {
     const warning = await releaseLog(run, name);
-    if (warning !== undefined && !run.context.signal.aborted) run.context.warn(warning);
+    if (warning !== undefined && !run.context.signal.aborted) run.context.warn('unfinished', warning);
   }
 }

@@ -1,14 +1,13 @@
 // Checks whether a running member's pod could be recreated and scheduled.
 import { deepEqual } from '../../../base/json.ts';
-import { CONFIG_MAPS, NODES, PODS, SECRETS, SERVICE_ACCOUNTS } from '../../../client/resources.ts';
+import { NODES, PODS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { isStatus } from '../../../schema/status.ts';
 import { claimNames } from '../../base/facts/pod-facts.ts';
-import { referencesOf } from '../../base/facts/references.ts';
 import { selects } from '../../base/facts/selects.ts';
 import { tolerates } from '../../base/facts/toleration-facts.ts';
 import type { Node, Pod, StatefulSet } from '../../base/observed.ts';
-import { nullIfMissing, unlessForbidden } from '../../base/reads.ts';
+import { unlessForbidden } from '../../base/reads.ts';
 import { claimsIn, volumeOf } from '../../custody/swap/rebind.ts';
 import { nameOf } from '../../workload/objects.ts';
 import { deniedAmong, permissions } from '../../workload/permissions.ts';
@@ -20,25 +19,6 @@ import type { Run } from '../change.ts';
 import { templateOfPod } from '../set/pod-template.ts';
 import type { View } from './view.ts';
 
-const RESOURCES = { ConfigMap: CONFIG_MAPS, Secret: SECRETS, ServiceAccount: SERVICE_ACCOUNTS };
-
-export async function missingReference(
-  { context, options: { namespace } }: Run,
-  set: StatefulSet,
-): Promise<string | undefined> {
-  for (const { kind, name, key } of referencesOf(set).filter(({ optional }) => !optional)) {
-    const found = await context.client
-      .get<KubeObject>({ ...RESOURCES[kind], namespace }, name)
-      .catch((error: unknown) => (isStatus(error, 'Forbidden') ? undefined : nullIfMissing(error)));
-    if (found === undefined)
-      context.warn(`you may not read ${kind} ${name}, so it is not known whether a new pod can start`);
-    else if (found === null) return `a new pod needs ${kind} ${name}, which does not exist`;
-    else if (key !== undefined && !Object.hasOwn({ ...(found.data as object), ...(found.binaryData as object) }, key))
-      return `a new pod needs the key ${key} of ${kind} ${name}, which does not exist`;
-  }
-  return undefined;
-}
-
 export async function podRejection(
   { context, options: { namespace } }: Run,
   set: StatefulSet,
@@ -46,7 +26,7 @@ export async function podRejection(
 ): Promise<string | undefined> {
   const pods = { ...PODS, namespace };
   if ((await deniedAmong(context, permissions(pods, 'create'))) !== undefined) {
-    context.warn('you may not create pods, so it is not known whether admission accepts a new one');
+    context.note('you may not create pods, so it is not known whether admission accepts a new one');
     return undefined;
   }
   const { metadata, spec } = set.spec.template;
@@ -86,7 +66,7 @@ export async function lackOfNode(run: Run, view: View, set: StatefulSet, pod: Po
   const { context, options } = run;
   const nodes = (await context.client.list<KubeObject>(NODES).catch(unlessForbidden))?.items;
   const { spec } = set.spec.template;
-  if (nodes === undefined) context.warn('you may not list nodes, so it is not known whether one accepts a new pod');
+  if (nodes === undefined) context.note('you may not list nodes, so it is not known whether one accepts a new pod');
   if (nodes === undefined || spec.nodeName) return undefined;
   const claims = (await claimsIn(context, options.namespace)).filter((each) => claimNames(pod).includes(nameOf(each)));
   const volumes = await Promise.all(claims.map((each) => volumeOf(context, each).catch(unlessForbidden)));

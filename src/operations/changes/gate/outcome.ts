@@ -46,7 +46,8 @@ export async function confirmOutcome(run: Run, before: Standing): Promise<void> 
     state = await stateIn(run, await look(run), state?.listeners);
     return whyIncomplete(before, state) ?? null;
   });
-  for (const warning of unconfirmedPorts(before, state!)) run.context.warn(warning);
+  for (const port of unconfirmedPorts(before, state!))
+    run.context.warn('next-step', `${port}. Check that its clients can connect`);
   warnOfTrouble(run, state!, 'as before this change');
 }
 
@@ -63,7 +64,7 @@ export async function confirmPorts(run: Run, member: string, before: Standing): 
 
 function warnOfTrouble({ context }: Run, state: DatabaseState, prefix: string): void {
   const trouble = state.members.length > 0 && whyIncomplete(wholeStanding(state), state);
-  if (trouble) context.warn(`${prefix}, ${trouble}`);
+  if (trouble) context.warn('next-step', `${prefix}, ${trouble}`);
 }
 
 export const isWorseOff = async (run: Run, view: View, before: Standing): Promise<boolean> =>
@@ -83,6 +84,7 @@ export async function keepShortfall(run: Run): Promise<void> {
     await updateLedger(context, run.options, (ledger) => ({ ...ledger, shortfall }));
   } catch (error) {
     context.warn(
+      'unfinished',
       `the failure could not be recorded (${(error as Error).message}), so check the database after a rerun`,
     );
   }

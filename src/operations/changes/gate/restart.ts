@@ -9,6 +9,7 @@ import { advance } from '../../custody/custodian.ts';
 import { LOSS_ADVICE, recordsLoss } from '../../custody/losses.ts';
 import { accepts } from '../../custody/risks.ts';
 import { setsIn, updateSet } from '../../custody/swap/volume-set.ts';
+import { whyUnsteady } from '../../policy/crash-loop.ts';
 import type { Disruption, Run, Step } from '../change.ts';
 import { RestartUndone } from '../set/revert.ts';
 import { waitUntil } from '../wait.ts';
@@ -23,7 +24,7 @@ import { confirmOutcome, confirmPorts } from './outcome.ts';
 import { withdrawOverride } from './override.ts';
 import { untilPodIs } from './pod-start.ts';
 import { type Intent, untilNoSideEffects } from './side-effects.ts';
-import { crashesOf, soak, whyUnsteady } from './soak.ts';
+import { crashesOf, soak } from './soak.ts';
 import { StrandedWatch } from './stranded.ts';
 import { look, memberIn } from './view.ts';
 
@@ -39,7 +40,7 @@ export async function untilHealthy(run: Run, name: string, roles = new RoleWatch
     const why = whyNotBack(memberIn(view, name), view.snapshot);
     const { data } = view.snapshot;
     // The next write may destroy the lost data, so the advice cannot wait for the timeout.
-    if (recordsLoss(data?.history)) run.context.warn(LOSS_ADVICE);
+    if (recordsLoss(data?.history)) run.context.harm('lost-data', LOSS_ADVICE);
     roles.note(view.snapshot);
     await stranded.note(view.snapshot);
     return why?.message ?? null;
@@ -94,7 +95,10 @@ export async function endDisruption(run: Run): Promise<void> {
   if (disruption.action !== undefined)
     await complete(run, 'afterStart').catch((error: Error) => {
       run.context.signal.throwIfAborted();
-      run.context.warn(`the database may still be prepared for a restart of ${disruption.member}: ${error.message}`);
+      run.context.warn(
+        'unfinished',
+        `the database may still be prepared for a restart of ${disruption.member}: ${error.message}`,
+      );
     });
   await run.journal.save({ disruption: undefined });
 }
@@ -119,7 +123,8 @@ export async function awaitReturn(run: Run, disruption: Disruption): Promise<voi
 /** If `work` fails, says where the copy of the member's data is. */
 const namingCopy = <T>(run: Run, member: string, copy: DataCopy | undefined, work: () => Promise<T>): Promise<T> =>
   work().catch((error: unknown) => {
-    if (copy !== undefined && !(error instanceof RestartUndone)) run.context.warn(whereKept(member, copy));
+    if (copy !== undefined && !(error instanceof RestartUndone))
+      run.context.warn('unfinished', whereKept(member, copy));
     throw error;
   });
 

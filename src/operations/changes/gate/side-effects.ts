@@ -3,21 +3,18 @@
 import { claimNames, isReady, revisionLabel } from '../../base/facts/pod-facts.ts';
 import type { Member } from '../../base/facts/set-facts.ts';
 import type { StatefulSet } from '../../base/observed.ts';
-import { whyNoRestartFits } from '../../custody/quota.ts';
 import { accepts, flagFor } from '../../custody/risks.ts';
 import type { SideEffects } from '../../databases/restart/driver.ts';
 import { responds } from '../../members/verdicts.ts';
 import { sideEffectOf } from '../../policy/data-gates.ts';
-import { byNextStart, byReconnection, bySettings } from '../../policy/next-start.ts';
+import { byNextPod } from '../../policy/next-pod.ts';
+import { effectsOfRestart, isChoked, objectionsTo } from '../../policy/restart-effects.ts';
 import { dataImage, imageOf, type PolicySnapshot, reportOf } from '../../policy/snapshot.ts';
 import { type Run, refuse } from '../change.ts';
 import { whyNotEmpty } from '../set/dropped-files.ts';
 import { endsWithPod } from '../set/volatile-paths.ts';
 import { waitUntil } from '../wait.ts';
-import { byFailoverManager } from './failover-manager.ts';
-import { byConfigMaps } from './frozen-config.ts';
-import { isChoked } from './full-volume.ts';
-import { lackOfNode, missingReference, podRejection } from './next-pod.ts';
+import { lackOfNode, podRejection } from './next-pod.ts';
 import { databaseOf, look, memberIn, type View } from './view.ts';
 
 /** The intended effects of the change on the members. */
@@ -67,40 +64,30 @@ async function byFiles(run: Run, { snapshot }: View, { name, pod }: Member): Pro
 const isServing = ({ pod }: Member): boolean => pod !== null && isReady(pod);
 
 /** Why the members that serve now would get no new pod. */
-async function obstaclesToPods(run: Run, set: StatefulSet, members: readonly Member[]): Promise<string[]> {
+async function obstaclesToPods(run: Run, set: StatefulSet, members: readonly Member[]): Promise<SideEffects> {
   const serving = members.find(isServing);
-  if (serving === undefined) return [];
-  return [
-    await missingReference(run, set),
-    await podRejection(run, set, serving.name),
-    await whyNoRestartFits(run.context, run.options.namespace),
-  ].filter((each) => each !== undefined);
+  if (serving === undefined) return NONE;
+  const { dangers, notes } = await byNextPod(run.context.client, run.options.namespace, set);
+  const rejection = await podRejection(run, set, serving.name);
+  return { dangers: rejection === undefined ? dangers : [...dangers, rejection], notes };
 }
 
 async function sideEffectsOf(run: Run, view: View, members: readonly Member[], intent: Intent): Promise<SideEffects> {
-  const { set = view.snapshot.facts.set, getsVolumes } = intent;
-  const found = members.filter(({ pod }) => pod !== null).map((member) => byState(member, view.snapshot, intent));
-  const serving = members.filter(isServing);
-  const obstacles: (string | undefined)[] = await obstaclesToPods(run, set, members);
-  for (const member of serving) {
-    if (isChoked(member.name, view.snapshot)) {
-      found.push({ dangers: [], notes: [`${member.name} cannot be asked for its settings while its volume is full`] });
-      continue;
-    }
-    found.push(await bySettings(databaseOf(run), run.context, view, member.name), await byFiles(run, view, member));
-    found.push(
-      await byConfigMaps(run, view, set, member.pod!),
-      await byNextStart(databaseOf(run), view, set, member.pod!, endsWithPod),
-    );
-    found.push(...(await byReconnection(databaseOf(run), view, member.name)));
-    found.push(...(await byFailoverManager(run, view, member.name)));
-    if (!getsVolumes) obstacles.push(await lackOfNode(run, view, set, member.pod!));
+  const { snapshot } = view;
+  const { set = snapshot.facts.set, getsVolumes } = intent;
+  const found = [
+    await obstaclesToPods(run, set, members),
+    ...members.filter(({ pod }) => pod !== null).map((member) => byState(member, snapshot, intent)),
+  ];
+  for (const member of members.filter(isServing)) {
+    found.push(...(await effectsOfRestart(databaseOf(run), view, set, member.pod!, endsWithPod)));
+    found.push(await byFiles(run, view, member));
+    const needsNode = !getsVolumes && !isChoked(member.name, snapshot);
+    const lack = needsNode ? await lackOfNode(run, view, set, member.pod!) : undefined;
+    if (lack !== undefined) found.push({ dangers: [lack], notes: [] });
   }
-  for (const warning of found.flatMap(({ unknowns = [] }) => unknowns)) run.context.warn(warning);
-  return {
-    dangers: [...obstacles.filter((each) => each !== undefined), ...new Set(found.flatMap(({ dangers }) => dangers))],
-    notes: found.flatMap(({ notes }) => notes),
-  };
+  const { dangers, unknowns } = objectionsTo(found, { isRollout: false, allowUnchecked: snapshot.spec.allowUnchecked });
+  return { dangers: [...dangers, ...unknowns], notes: [...new Set(found.flatMap(({ notes }) => notes))] };
 }
 
 const objectionTo = ({ dangers }: SideEffects): string | null =>
@@ -121,7 +108,7 @@ export async function checkSideEffects(
 
 /** Like `checkSideEffects`, for a repair. It replaces the members' data, so only their new pods matter. */
 export async function checkNewPods(run: Run, view: View, members: readonly Member[]): Promise<readonly string[]> {
-  return risksOf(run, { ...NONE, dangers: await obstaclesToPods(run, view.snapshot.facts.set, members) });
+  return risksOf(run, await obstaclesToPods(run, view.snapshot.facts.set, members));
 }
 
 function risksOf(run: Run, found: SideEffects): readonly string[] {

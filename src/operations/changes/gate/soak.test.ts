@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
-import { crashesOf, whyUnsteady } from './soak.ts';
+import { whyUnsteady } from '../../policy/crash-loop.ts';
+import { crashesOf } from './soak.ts';
 
 const finishedAt = '2026-01-01T00:00:00Z';
 const pod = (restartCount, state = { running: {} }) => ({

@@ -1,17 +1,11 @@
 // Watches restarted members for a while. A single health check is not enough, because a crash-looping member looks
 // healthy between its crashes.
-import { parseTime } from '../../../base/time.ts';
 import { OperationError, pause } from '../../base/context.ts';
-import { containersOf } from '../../base/facts/pod-facts.ts';
-import type { Member } from '../../base/facts/set-facts.ts';
 import type { Pod } from '../../base/observed.ts';
+import { AFTER_CRASH_MS, CRASH_LOOP } from '../../policy/crash-loop.ts';
 import type { Run } from '../change.ts';
 import { podNamed } from './hold.ts';
 
-/** How long a member has to stay up after a crash. */
-const AFTER_CRASH_MS = 60_000;
-/** The number of crashes that counts as a crash loop. A single crash may be an accident. */
-export const CRASH_LOOP = 2;
 const POLL_MS = 2000;
 
 /**
@@ -22,16 +16,6 @@ export function crashesOf(pod: Pod | null): number {
     state?.terminated || (state?.waiting && lastState?.terminated) ? restartCount + 1 : restartCount,
   );
   return Math.max(0, ...counts);
-}
-
-/** Returns a message if a member is in a crash loop, and so cannot be relied on even if it looks healthy now. */
-export function whyUnsteady({ name, pod }: Member, now: number): string | null {
-  const isLooping = (pod === null ? [] : containersOf(pod)).some(({ status }) => {
-    // Measure from the restart, because the backoff after a crash can itself last several minutes.
-    const since = status?.state?.running?.startedAt ?? status?.lastState?.terminated?.finishedAt;
-    return (status?.restartCount ?? 0) >= CRASH_LOOP && now - parseTime(since) < AFTER_CRASH_MS;
-  });
-  return isLooping ? `${name} has crashed repeatedly, and has not stayed up for a minute since` : null;
 }
 
 /** How much longer the restarted members must be watched. */

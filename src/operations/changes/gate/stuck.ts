@@ -3,7 +3,7 @@ import { crashed } from '../../base/facts/followers.ts';
 import { containersOf, startFailureOf } from '../../base/facts/pod-facts.ts';
 import { unscheduled } from '../../base/facts/pod-gates.ts';
 import type { Member } from '../../base/facts/set-facts.ts';
-import { CRASH_LOOP } from './soak.ts';
+import { CRASH_LOOP } from '../../policy/crash-loop.ts';
 
 /** How long a member's new pod may stay unschedulable. This leaves time for an autoscaler to add a node. */
 export const UNSCHEDULABLE_MS = 3 * 60_000;

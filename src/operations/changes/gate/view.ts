@@ -61,6 +61,7 @@ export async function look(run: Run, { member = '', query = true } = {}): Promis
   const stored = await readPolicyOf(client, namespace, name).catch((error: unknown) => {
     unlessForbidden(error);
     context.warn(
+      'fallback',
       'you may not read DataPolicies, so their settings and history are not checked; a running policy still judges evictions',
     );
     return null;

@@ -1,7 +1,7 @@
 # shellcheck shell=sh
 # Saves the data set while writes are paused, and keeps them paused for $1 seconds, so that the save at SIGTERM adds
 # nothing. That save is cut off if it outlasts the pod's grace period. Prints "sealed", or "saved" if writes cannot be
-# paused, as before Redis 6.2. Every pause expires by itself, also if this script is killed.
+# paused, as before Redis 6.2, or $1 is 0. Every pause expires by itself, also if this script is killed.
 # https://redis.io/docs/latest/commands/client-pause/
 field() { cli INFO persistence | tr -d '\r' | sed -n "s/^$1://p"; }
 pause() { [ "$(cli CLIENT PAUSE "$(($1 * 1000))" WRITE 2>/dev/null)" = OK ]; }
@@ -17,7 +17,7 @@ until_idle() {
 
 until_idle
 outcome=saved
-! pause 10 || outcome=sealed
+[ "$1" = 0 ] || ! pause 10 || outcome=sealed
 until_idle $outcome
 if [ "$(field rdb_changes_since_last_save)" != 0 ]; then
   said=$(cli BGSAVE 2>&1)

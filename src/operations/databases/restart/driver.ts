@@ -67,7 +67,9 @@ export interface SideEffects {
   /** Differences that can lose data or keep a member from starting. */
   readonly dangers: readonly string[];
   readonly notes: readonly string[];
-  /** Warnings about the checks that cannot run in this container. */
+  /** Those findings that only say that the restart applies edited settings, which is what a rollout is for. */
+  readonly untried?: readonly string[];
+  /** The checks that cannot run. Each holds the restart, as a danger does. */
   readonly unknowns?: readonly string[];
 }
 

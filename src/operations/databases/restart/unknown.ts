@@ -1,4 +1,4 @@
-// Turns the "unknown" lines of the scripts into warnings.
+// Turns the "unknown" lines of the scripts into messages.
 
 const CHECKS: Readonly<Record<string, string>> = {
   files: 'the data files and their paths',
@@ -14,7 +14,7 @@ const CHECKS: Readonly<Record<string, string>> = {
   globals: 'what SET GLOBAL has changed',
 };
 
-/** The text names no member, so that members with the same limit share one warning. */
+/** The text names no member, so that members with the same limit share one message. */
 export const notChecked = (check: string, why: string): string =>
   `cannot check ${CHECKS[check] ?? check} before a restart: ${why}`;
 

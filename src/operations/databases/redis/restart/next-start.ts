@@ -91,7 +91,7 @@ export const judgeRedis = (printed: string, restart: Restart): SideEffects => ({
       ? [`the append-only file of ${restart.member} is corrupt. Run BGREWRITEAOF before a restart`]
       : []),
   ],
-  notes: [],
+  notes: has(printed, 'too-large') ? ['an append-only file of more than 64 MiB is not scanned for disk errors'] : [],
   unknowns: [
     ...unknownsIn(printed),
     ...(has(printed, 'unreadable')

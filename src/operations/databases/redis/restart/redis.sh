@@ -56,7 +56,7 @@ verify() {
 manifest=$directory/$folder/$log.manifest
 if [ -z "$directory" ] || [ "${size:-0}" = 0 ]; then :
 # The checker shares the container's memory with the server.
-elif [ "$size" -gt 67108864 ]; then unknown corruption 'it is larger than 64 MiB'
+elif [ "$size" -gt 67108864 ]; then echo too-large
 elif [ -z "$folder" ]; then verify aof "$directory/$log"
 elif version=$(field valkey_version "$server"); [ "0${version%%.*}" -lt 9 ] || [ ! -r "$manifest" ]; then verify aof "$manifest"
 else

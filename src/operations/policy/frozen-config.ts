@@ -1,22 +1,23 @@
 // A container gets its variables and its subPath files once, when it starts. If their ConfigMap has changed since, a
 // restart applies untested settings, which no query of the running server can reveal.
 
-import { parseTime } from '../../../base/time.ts';
-import { CONFIG_MAPS } from '../../../client/resources.ts';
-import type { KubeObject } from '../../../schema/object.ts';
-import { type Sources, valuesIn } from '../../accounts/sources.ts';
-import { referencesOf } from '../../base/facts/references.ts';
-import type { Container, Pod, StatefulSet } from '../../base/observed.ts';
-import { nullIfMissing, unlessForbidden } from '../../base/reads.ts';
-import { listed, shortened } from '../../base/text.ts';
-import { managedBy } from '../../databases/day-two.ts';
-import { changesDataSource } from '../../databases/restart/decide.ts';
-import type { SideEffects } from '../../databases/restart/driver.ts';
-import { shell } from '../../databases/shell/script.ts';
-import { containerFor, memberTransport } from '../../members/index.ts';
-import { nameOf } from '../../workload/objects.ts';
-import type { Run } from '../change.ts';
-import type { View } from './view.ts';
+import { parseTime } from '../../base/time.ts';
+import { CONFIG_MAPS } from '../../client/resources.ts';
+import type { KubeObject } from '../../schema/object.ts';
+import { isStatus } from '../../schema/status.ts';
+import { type Sources, valuesIn } from '../accounts/sources.ts';
+import { referencesOf } from '../base/facts/references.ts';
+import type { Container, Pod, StatefulSet } from '../base/observed.ts';
+import { nullIfMissing } from '../base/reads.ts';
+import { listed, shortened } from '../base/text.ts';
+import { managedBy } from '../databases/day-two.ts';
+import { changesDataSource } from '../databases/restart/decide.ts';
+import type { SideEffects } from '../databases/restart/driver.ts';
+import { notChecked } from '../databases/restart/unknown.ts';
+import { shell } from '../databases/shell/script.ts';
+import { containerFor } from '../members/index.ts';
+import type { DatabaseClient } from './database-client.ts';
+import type { PolicySnapshot } from './snapshot.ts';
 
 const READ_MS = 30_000;
 const SEPARATOR = '\x1e';
@@ -30,6 +31,8 @@ export function isNewer({ metadata }: KubeObject, pod: Pod): boolean {
   const times = [metadata.creationTimestamp, ...(metadata.managedFields ?? []).map(({ time }) => time)];
   return times.some((time) => parseTime(time) > parseTime(pod.metadata.creationTimestamp));
 }
+
+const nameOf = ({ metadata }: KubeObject): string => metadata.name ?? '';
 
 const sourcesOf = (configMaps: readonly KubeObject[]): Sources =>
   new Map(configMaps.map((each) => [`ConfigMap/${nameOf(each)}`, each.data ?? {}]));
@@ -47,14 +50,22 @@ export function frozenValues(
 }
 
 /** Compares what the database's container has with what its replacement in `set` would get. */
-export async function byConfigMaps(run: Run, { snapshot }: View, set: StatefulSet, pod: Pod): Promise<SideEffects> {
-  const { client, clock } = run.context;
+export async function byConfigMaps(
+  { client, transport }: DatabaseClient,
+  snapshot: PolicySnapshot,
+  set: StatefulSet,
+  pod: Pod,
+): Promise<SideEffects> {
   const { namespace = '', name: member } = pod.metadata;
   const references = referencesOf(set).filter(({ kind }) => kind === 'ConfigMap');
   const newer: KubeObject[] = [];
   for (const name of new Set(references.map((each) => each.name))) {
     const read = client.get<KubeObject>({ ...CONFIG_MAPS, namespace }, name);
-    const found = await read.catch(nullIfMissing).catch(unlessForbidden);
+    const found = await read.catch((error: unknown) =>
+      isStatus(error, 'Forbidden') ? undefined : nullIfMissing(error),
+    );
+    if (found === undefined)
+      return { dangers: [], notes: [], unknowns: [notChecked('edits', `reading ConfigMap ${name} is forbidden`)] };
     if (found !== null && isNewer(found, pod)) newer.push(found);
   }
   const container = containerFor(snapshot.facts.set, snapshot.profile, pod.spec.containers);
@@ -69,22 +80,27 @@ export async function byConfigMaps(run: Run, { snapshot }: View, set: StatefulSe
   const names = [...values, ...live].map(([name]) => name);
   try {
     const command = shell([PRINT], ...names);
-    const printed =
-      names.length === 0 ? '' : await memberTransport(client, clock, READ_MS).exec(pod, container.name, command);
+    const printed = names.length === 0 ? '' : await transport.exec(pod, container.name, command, READ_MS);
     const held = printed.split(SEPARATOR);
     const changed = values.filter(([, text], at) => text.trim() !== held[at]?.trim()).map(([name]) => name);
-    if (changed.length > 0)
-      return { dangers: [`${updated}, so a restart applies untried changes to ${listed(changed)}`], notes: [] };
+    const untried =
+      changed.length > 0 ? [`${updated}, so a restart applies untried changes to ${listed(changed)}`] : [];
     const [late] =
       live.find(([, { text }], at) => printed !== '' && changesDataSource(held[values.length + at] ?? '', text!)) ?? [];
     if (late !== undefined)
       return {
-        dangers: [`${updated}, and changes where it gets its data. Retry when the kubelet has updated ${late}`],
+        dangers: [
+          ...untried,
+          `${updated}, and changes where it gets its data. Retry when the kubelet has updated ${late}`,
+        ],
+        untried,
         notes: [],
       };
+    if (untried.length > 0) return { dangers: untried, untried, notes: [] };
     return { dangers: [], notes: [`${updated}, and a restart reads it again`] };
   } catch (error) {
     const why = shortened((error as Error).message);
-    return { dangers: [`${updated}, and it is not known whether that changes its settings: ${why}`], notes: [] };
+    const unknown = [`${updated}, and it is not known whether that changes its settings: ${why}`];
+    return { dangers: [], unknowns: unknown, untried: unknown, notes: [] };
   }
 }

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { systemClock } from '../../../base/clock.ts';
-import { redis } from '../../databases/redis/profile.ts';
-import { END_OF_OUTPUT } from '../../members/transport.ts';
+import { systemClock } from '../../base/clock.ts';
+import { redis } from '../databases/redis/profile.ts';
+import { END_OF_OUTPUT, memberTransport } from '../members/transport.ts';
 import { byConfigMaps, frozenValues, isNewer } from './frozen-config.ts';
 
 const configMap = { metadata: { name: 'conf' }, data: { PGDATA: '/new', MODE: 'a', 'redis.conf': 'appendonly yes' } };
@@ -53,8 +53,8 @@ it.each([
       output.write(`dir /data\n\x1e${END_OF_OUTPUT}`);
     },
   };
-  const view = { snapshot: { facts: { set }, profile: redis } };
-  expect(await byConfigMaps({ context: { client, clock: systemClock } }, view, set, { ...pod, spec })).toMatchObject({
+  const database = { client, transport: memberTransport(client, systemClock) };
+  expect(await byConfigMaps(database, { facts: { set }, profile: redis }, set, { ...pod, spec })).toMatchObject({
     dangers,
   });
 });
