@@ -22,6 +22,8 @@ const REAL = {
   backups: { ...timeouts(10, 10), ...atOnce(5) },
   // The databases share one cluster, and several run at a time because each mostly waits.
   troubles: { ...timeouts(180, 15), ...atOnce(6), disableConsoleIntercept: true },
+  // Chromium, beside real databases.
+  page: { ...timeouts(20, 15), ...atOnce(2), maxWorkers: 1, disableConsoleIntercept: true },
   outages: { ...timeouts(60, 15), ...atOnce(3), disableConsoleIntercept: true },
   sequences: { ...timeouts(45, 15), ...atOnce(4), disableConsoleIntercept: true },
   // The servers are installed below TMPDIR, and charts mount their own volumes at /tmp.

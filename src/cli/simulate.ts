@@ -138,7 +138,7 @@ async function stageOf(options: SimulateOptions, scenario: Scenario, dataDirName
   const { filename: file, context, fromKubeconfig = context, nodes, zones } = options;
   if ((file === undefined) === (fromKubeconfig === undefined))
     throw new UserError('specify exactly one of -f PATH (manifests) and --context CONTEXT (a live cluster).');
-  const { readSnapshot, stageOfManifests, stageOfSnapshot, withMembers } = await import(
+  const { readSnapshot, stageOfManifests, stageOfSnapshot, withMembers, withTroubles } = await import(
     '../simulator/what-if/index.ts'
   );
   if (file !== undefined) return stageOfManifests(await readManifests(file), { count: nodes, zones });
@@ -157,7 +157,9 @@ async function stageOf(options: SimulateOptions, scenario: Scenario, dataDirName
     const wanted = allNamespaces === true ? null : (namespace ?? connection.namespace);
     const { memberTransport } = await import('../operations/members/index.ts');
     const snapshot = await readSnapshot(client, wanted, Date.now());
-    return stageOfSnapshot(await withMembers(snapshot, scenario, memberTransport(client, systemClock)));
+    const transport = memberTransport(client, systemClock);
+    const found = await withMembers(snapshot, scenario, transport);
+    return stageOfSnapshot(await withTroubles(found, { client, clock: systemClock, transport }));
   } catch (error) {
     const { WhatIfError } = await import('../simulator/what-if/index.ts');
     if (error instanceof WhatIfError) throw error;

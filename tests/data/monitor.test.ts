@@ -1,7 +1,8 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import { PODS, SECRETS, STATEFUL_SETS } from '../../src/client/resources.ts';
 import { contextOf } from '../../src/operations/base/context.ts';
-import { BACKUP_CRD } from '../../src/operations/crds/records.ts';
+import { OPERATOR_CRDS } from '../../src/operations/crds/index.ts';
+import { BACKUP_CRD, RESTORE_CRD } from '../../src/operations/crds/records.ts';
 import { Journal } from '../../src/operations/custody/journal.ts';
 import { check, Monitor, type OperationContext } from '../../src/operations/index.ts';
 import type { MonitorOptions } from '../../src/operations/monitor/monitor.ts';
@@ -257,6 +258,50 @@ it('counts only the backups of this very set, whatever else a record holds', asy
   ]);
   await db.until('they are listed', async () => Boolean(row().backups?.count));
   expect(row().backups).toMatchObject({ count: 2, verifiedMs: undefined });
+});
+
+it("addresses a schedule's backup by its claim, and shows a test that fails after one has passed", async () => {
+  await start();
+  const { uid } = (await db.settle(db.set())).metadata;
+  const now = () => new Date(db.world.clock.now()).toISOString().replace(/\.\d+/, '');
+  const ours = (kind: string, spec: object, status?: object) => ({
+    apiVersion: 'perdure.dev/v1alpha1',
+    kind,
+    metadata: { name: 'db' },
+    spec,
+    status,
+  });
+  await db.apply([BACKUP_CRD, RESTORE_CRD, OPERATOR_CRDS.find(({ spec }) => spec.names.kind === 'BackupSchedule')]);
+  await db.pass(5000);
+  await db.apply([
+    ours('BackupSchedule', {
+      statefulSet: 'db',
+      store: '/backups',
+      storeClaim: 'store',
+      serviceAccountName: 'db',
+      backup: { schedule: '0 3 * * *' },
+    }),
+    ours(
+      'Backup',
+      { statefulSet: 'db', uid, path: '/backups/db/one' },
+      { holdsUntil: now(), verifiedAt: now(), verifiedBy: ['contents'] },
+    ),
+  ]);
+  await db.until('it is listed', async () => Boolean(row().backups?.verifiedMs));
+  const { sets } = await watch({ view: 'backups', ...DB }, 70_000);
+  expect(sets[0].commands.test).toBe('perdure restore pvc:store@default/db/one --test');
+  expect(row().backups.lastTestFailed).toBe(false);
+  await db.apply(ours('Restore', { statefulSet: 'db', test: true }, { phase: 'Failed', startedAt: now() }));
+  await db.until('the list shows the failure', async () => row().backups.lastTestFailed);
+});
+
+it('draws a lasting lag that only the policy reports as one bar', async () => {
+  await start({ queryMembers: false }, undefined, { idleSeconds: 59 });
+  db.dataOf('db-1').lag = 5000;
+  await db.pass(7 * 60_000);
+  const { lag } = (await watch({ view: 'timeline', ...DB })).history.lanes[1];
+  expect(lag.filter(({ fromMs }, at) => at > 0 && fromMs !== lag[at - 1].toMs)).toEqual([]);
+  expect(lag.at(-1).toMs - lag[0].fromMs).toBeGreaterThan(5 * 60_000);
 });
 
 it('reports a lost connection, leaves that time unobserved, and recovers within 5 s', async () => {

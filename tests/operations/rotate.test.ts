@@ -510,7 +510,7 @@ it('restarts no leader that holds a deleted data file open', async () => {
   await expect(run({}, rotate, damaged)).rejects.toThrow(/base\/5\/7.*--accept side-effects/);
 });
 
-it('warns once of a check that a member cannot run, and refuses if the exec fails', async () => {
+it('refuses if a member cannot run a check, or its exec fails', async () => {
   await install();
   const onCheck = (act) =>
     intercepted(async (call, verb, args) => {
@@ -520,10 +520,8 @@ it('warns once of a check that a member cannot run, and refuses if the exec fail
   const broken = onCheck(() => Promise.reject(new Error('connection reset')));
   await expect(run({}, rotate, broken)).rejects.toThrow(/loads the same data again: .*connection reset/);
   const limited = onCheck((output) => output.write('unknown links the image has no usable find\n'));
-  for (const dryRun of [true, false]) {
-    const { warnings } = await run({ dryRun }, rotate, limited);
-    expect(warnings.filter((each) => each.includes('no usable find'))).toHaveLength(1);
-  }
+  for (const dryRun of [true, false])
+    await expect(run({ dryRun }, rotate, limited)).rejects.toThrow(/no usable find.*--accept side-effects/);
 });
 
 describe.each(['postgres', 'mysql', 'redis'])('a rotation of %s', (image) => {

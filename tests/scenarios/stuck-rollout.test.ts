@@ -33,7 +33,7 @@ it('stays stuck, even after a rollback, until the member is deleted', async () =
   const stuck = await cluster.explain('sts/db');
   expect([stuck.state, causes(stuck)[0]]).toEqual(['blocked', 'stuck-rollout > not-ready']);
   expect(commands(stuck, 'stuck-rollout').slice(0, 2)).toEqual([
-    ['kubectl -n default rollout undo sts/db', 'kubectl -n default delete pod db-2'],
+    ['kubectl -n default rollout undo sts/db --to-revision=1', 'kubectl -n default delete pod db-2'],
     ['kubectl -n default edit sts db', 'kubectl -n default delete pod db-2'],
   ]);
 

@@ -128,6 +128,7 @@ export const SUITES = [
     path,
   ]),
   suite('e2e', 45, vitest('e2e'), { install: clients(), env: { PERDURE_DRILL_KILLS: '20' } }),
+  ...eachFile('page', { minutes: 30, covers: PRODUCT }),
   suite('kill-tables', 10, vitest('slow', 'tests/operations/volume-swap.test.ts'), { covers: ENGINE }),
   suite('reasons', 10, vitest('reasons', '--testNamePattern=^(?!.*wording)'), { covers: ENGINE }),
   suite('gitops', 15, vitest('gitops'), { covers: ENGINE }),

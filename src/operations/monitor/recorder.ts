@@ -1,5 +1,6 @@
 // Turns the current state of a StatefulSet into samples of the time series that make up its recorded history.
 import { parseTime } from '../../base/time.ts';
+import { policySpec } from '../base/data-policy.ts';
 import type { MemberState } from '../base/facts/member-state.ts';
 import { conditionOf } from '../base/facts/pod-facts.ts';
 import type { Event } from '../base/observed.ts';
@@ -24,10 +25,10 @@ export interface PodSample {
 }
 
 /**
- * How long a lag in a DataPolicy's status counts as current. While a member lags, the policy refreshes the value once a
- * minute.
+ * How long a lag in a DataPolicy's status counts as current. The policy records the end of a lag at its next query. It
+ * refreshes a lasting one once that is a minute old, so it may skip a query.
  */
-const LAG_VALID_MS = 90_000;
+const lagValidMs = ({ policy }: SetState): number => 2 * Math.max(policySpec(policy).idleMs ?? 0, 60_000) + 60_000;
 const MAX_MESSAGE = 600;
 const POLICY_WARNINGS = /^(Failover|.*Failed|.*Overridden|ActionBlocked)$/;
 
@@ -88,7 +89,8 @@ export function recordSet(
   for (const { name, pod, state: is, revision = '', report } of state?.members ?? []) {
     const sample: PodSample = { state: is, node: pod?.spec.nodeName ?? '', uid: pod?.metadata.uid ?? '', revision };
     const readySinceMs = is === 'ready' && parseTime(conditionOf(pod!, 'Ready')?.lastTransitionTime);
-    const lag = report !== undefined && now - report.observedMs <= LAG_VALID_MS ? report.lagReceived : undefined;
+    const isCurrent = report !== undefined && now - report.observedMs <= lagValidMs(state!);
+    const lag = isCurrent ? Math.max(report.lagReceived ?? 0, report.lagApplied ?? 0) : undefined;
     values.set(`pod/${name}`, readySinceMs ? { ...sample, readySinceMs } : sample);
     values.set(`leader/${name}`, report?.role === 'leader' || null);
     values.set(`lag/${name}`, lag ? rounded(lag) : null);

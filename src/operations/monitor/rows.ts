@@ -2,7 +2,7 @@ import { deepEqual } from '../../base/json.ts';
 import { parseTime } from '../../base/time.ts';
 import { type Finding, stateOf } from '../base/finding.ts';
 import type { Observed } from '../base/observed.ts';
-import { backupsOf, summaryOf } from './backup-records.ts';
+import { summaryOf } from './backup-records.ts';
 import { isSplitBrain } from './reports.ts';
 import { isRunning, profileOfSet, type SetState, type Sources } from './set-state.ts';
 import type { Health, SetRow } from './types.ts';
@@ -88,7 +88,7 @@ export function rowOf(state: SetState, sources: Sources): Omit<SetRow, keyof Dia
     failover: failoverOf(state),
     claims: Math.max(claims.length, facts.set.spec.volumeClaimTemplates?.length ?? 0),
     fill: fills.sort((a, b) => b.usedBytes / b.capacityBytes - a.usedBytes / a.capacityBytes)[0],
-    backups: cache.problemOf('backups') === undefined ? summaryOf(backupsOf(facts.set, cache)) : undefined,
+    backups: cache.problemOf('backups') === undefined ? summaryOf(facts.set, cache) : undefined,
   };
 }
 

@@ -1,6 +1,7 @@
 export { withMembers } from './live/data.ts';
 export { readSnapshot } from './live/snapshot.ts';
 export { stageOfSnapshot } from './live/stage.ts';
+export { withTroubles } from './live/troubles.ts';
 export { type Machines, stageOfManifests } from './manifests.ts';
 export type { Report, StepReport } from './report.ts';
 export { DEFAULTS, type WhatIfOptions, whatIf } from './run.ts';

@@ -24,10 +24,15 @@ export interface StepReport {
    */
   readonly events?: readonly DataEvent[];
   readonly unwritable?: readonly string[];
+  /** The sets for which the step predicts nothing, because their real databases are in a state that is not modelled. */
+  readonly unknown?: readonly string[];
 }
 
 export const isWrong = ({ failed, stuck, events = [], unwritable = [] }: StepReport): boolean =>
   failed || stuck.length + unwritable.length > 0 || events.some(({ kind }) => kind === 'lost');
+
+export const outcomeOf = (step: StepReport): Report['outcome'] =>
+  step.unknown ? 'unknown' : isWrong(step) ? 'stuck' : 'as wanted';
 
 export interface Report {
   readonly scenario: string;
@@ -44,7 +49,7 @@ export interface Report {
   readonly data?: readonly DataReport[];
   /**
    * `stuck` means that a step was refused, that a set did not reach its desired state, or that a set accepts no writes
-   * at the end. For `loss unknown`, see `DataReport.lossUnknown`.
+   * at the end. For `loss unknown`, see `DataReport.lossUnknown`, and for `unknown`, `StepReport.unknown`.
    */
-  readonly outcome: 'as wanted' | 'stuck' | 'writes lost' | 'loss unknown';
+  readonly outcome: 'as wanted' | 'stuck' | 'writes lost' | 'loss unknown' | 'unknown';
 }

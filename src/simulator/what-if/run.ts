@@ -4,6 +4,7 @@ import { present } from '../operations/lookup.ts';
 import { isMaterial } from '../run/quiet.ts';
 import { World } from '../world/world.ts';
 import { type DataOptions, DataSimulation, simulatesData } from './data/simulation.ts';
+import { withDoubts } from './doubts.ts';
 import { MemberLines } from './members.ts';
 import { PodBehavior, type PodBehaviorOptions, readyMs } from './pod-behavior.ts';
 import { quorumsOf, type Wanted } from './quorum.ts';
@@ -120,17 +121,19 @@ class WhatIf {
       : data?.some(({ lossUnknown }) => lossUnknown)
         ? 'loss unknown'
         : 'as wanted';
+    const judged = withDoubts(this.#steps, members, stage.data.live?.troubles);
+    const verdict = judged.some(({ unknown }) => unknown) ? 'unknown' : verdictWithoutLoss;
     return {
       scenario: scenario.name,
       seed,
       nodes: [...world.machines.values()].map(({ name, zone }) => ({ name, zone })),
       notes: [...stage.notes, ...(this.#data?.notes() ?? [])],
-      steps: this.#steps,
+      steps: judged,
       members,
       quorumLosses: quorums.losses,
       neverQuorate: quorums.never,
       ...(data && { data }),
-      outcome: data?.some(({ lostWrites }) => lostWrites > 0) ? 'writes lost' : verdictWithoutLoss,
+      outcome: data?.some(({ lostWrites }) => lostWrites > 0) ? 'writes lost' : verdict,
     };
   }
 

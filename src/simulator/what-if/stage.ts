@@ -2,6 +2,7 @@ import type { Manifest } from '../../client/manifests/index.ts';
 import type { PolicyStatus } from '../../operations/policy/index.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import type { World, WorldNode } from '../world/world.ts';
+import type { Trouble } from './doubts.ts';
 import type { PodBehavior } from './pod-behavior.ts';
 
 /** The starting point of a scenario: the nodes and the initial objects. */
@@ -18,7 +19,11 @@ export interface Stage {
     readonly policies: readonly Manifest[];
     readonly profiles: readonly Manifest[];
     /** For a live cluster: its pods, and the known state of each set's members by `namespace/name`. */
-    readonly live?: { readonly pods: readonly KubeObject[]; readonly found: ReadonlyMap<string, PolicyStatus> };
+    readonly live?: {
+      readonly pods: readonly KubeObject[];
+      readonly found: ReadonlyMap<string, PolicyStatus>;
+      readonly troubles?: ReadonlyMap<string, Trouble>;
+    };
   };
   /** Creates the initial objects, before any controller or kubelet starts. */
   prepare(world: World, podBehavior: PodBehavior): Promise<void>;

@@ -26,7 +26,10 @@ function TopBar({ stream, route }: { readonly stream: Stream; readonly route: Ro
     href: href(`/${tab}`, { namespace }),
     isCurrent: route?.set === undefined && route?.tab === tab,
   }));
-  const save = (): void => savePage(`Saved from perdure ui on ${new Date().toString()}. Context: ${cluster?.context}.`);
+  const save = (): void =>
+    savePage(
+      `Saved from perdure ui on ${new Date().toString()}. Context: ${cluster?.context}${status?.namespace ? `, only namespace ${status.namespace}` : ''}.`,
+    );
   return (
     <header class="top">
       <strong>Perdure</strong>

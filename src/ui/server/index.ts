@@ -40,7 +40,7 @@ export async function startUi(options: UiOptions): Promise<UiServer> {
   const folder = new URL('ui/', import.meta.url);
   const assets = new Map(readdirSync(folder).map((name) => [name, readFileSync(new URL(name, folder))]));
   const worker = new URL('what-if-worker.js', import.meta.url);
-  const whatIf = whatIfRunner({ client, queryMembers, reach: cluster.reach, worker });
+  const whatIf = whatIfRunner({ client, queryMembers, flags: cluster, worker });
   const monitor = new Monitor({ namespace, queryMembers, history, flags: cluster }, { client });
   const server = await serveUi({ port, monitor, cluster, assets, whatIf }).catch((error: unknown) => {
     monitor.stop();

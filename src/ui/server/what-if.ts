@@ -1,13 +1,20 @@
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
 import { systemClock } from '../../base/clock.ts';
+import type { ClusterFlags } from '../../operations/base/commands.ts';
 import { shellQuote } from '../../operations/base/text.ts';
 import type { OperationContext } from '../../operations/index.ts';
 import { memberTransport } from '../../operations/members/index.ts';
-import { stemOf } from '../../operations/monitor/lists.ts';
 import { readOnly } from '../../operations/monitor/read-only.ts';
 import type { HtmlReport } from '../../report/model.ts';
-import { readSnapshot, STEP_NAMES, scenarioOfWords, WhatIfError, withMembers } from '../../simulator/what-if/index.ts';
+import {
+  readSnapshot,
+  STEP_NAMES,
+  scenarioOfWords,
+  WhatIfError,
+  withMembers,
+  withTroubles,
+} from '../../simulator/what-if/index.ts';
 import type { WhatIfResult } from '../protocol.ts';
 import { nameIn, RequestError } from './query.ts';
 import type { WhatIfAnswer, WhatIfJob } from './what-if-worker.ts';
@@ -20,7 +27,7 @@ const MAX_SCENARIO_LENGTH = 1000;
 interface WhatIfOptions {
   readonly client: OperationContext['client'];
   readonly queryMembers: boolean;
-  readonly reach: string;
+  readonly flags: ClusterFlags;
   /** The built what-if-worker.ts. */
   readonly worker: URL;
 }
@@ -47,11 +54,12 @@ async function inWorker(script: URL, job: WhatIfJob, left: AbortSignal): Promise
  * Creates the handler that simulates an inline scenario against a snapshot of one namespace, one request at a time.
  * Unlike `perdure simulate --scenario`, the handler never treats the scenario text as a file path.
  */
-export function whatIfRunner({ client, queryMembers, reach, worker }: WhatIfOptions) {
+export function whatIfRunner({ client, queryMembers, flags, worker }: WhatIfOptions) {
+  const { reach = '' } = flags;
   let running: Promise<unknown> = Promise.resolve();
 
   async function run(parameters: URLSearchParams, signal: AbortSignal): Promise<WhatIfResult> {
-    const [namespace, set] = [nameIn(parameters, 'namespace'), nameIn(parameters, 'name')];
+    const namespace = nameIn(parameters, 'namespace');
     const words = parameters.get('scenario')?.trim() ?? '';
     if (namespace === undefined) throw new WhatIfError('select a namespace');
     if (words.length > MAX_SCENARIO_LENGTH)
@@ -59,16 +67,17 @@ export function whatIfRunner({ client, queryMembers, reach, worker }: WhatIfOpti
     const scenario = scenarioOfWords(words);
     if (scenario === null) throw new WhatIfError(`a scenario begins with a step: ${STEP_NAMES.join(', ')}`);
     signal.throwIfAborted();
-    // Query only the members of the selected set. For other sets, the members' roles come from the DataPolicy status.
-    const reader = readOnly(client, (_, pod) => queryMembers && stemOf(pod) === set);
+    const reader = readOnly(client, () => queryMembers);
     const objects = await readSnapshot(reader, namespace, Date.now());
     if (objects.pods.length > MAX_PODS)
       throw new WhatIfError(`${namespace} has more than ${MAX_PODS} pods to simulate. Use perdure simulate`);
-    const snapshot = await withMembers(objects, scenario, memberTransport(reader, systemClock));
+    const transport = memberTransport(reader, systemClock);
+    const found = await withMembers(objects, scenario, transport);
+    const snapshot = await withTroubles(found, { client: reader, clock: systemClock, transport });
     signal.throwIfAborted();
     return {
       command: `perdure simulate${reach.includes('--context') ? '' : ' --from-kubeconfig'}${reach} -n ${shellQuote(namespace)} --scenario ${shellQuote(words)}`,
-      reports: await inWorker(worker, { snapshot, scenario }, signal),
+      reports: await inWorker(worker, { snapshot, scenario, flags }, signal),
     };
   }
 

@@ -1,3 +1,4 @@
+import { kubectl } from '../commands.ts';
 import type { ControllerRevision } from '../observed.ts';
 import { namesOf } from '../text.ts';
 import type { World } from '../world.ts';
@@ -48,4 +49,11 @@ export function belowPartition({ members, boundary, updateRevision }: SetFacts) 
     updated: namesOf(pods.filter((pod) => revisionLabel(pod) === updateRevision)),
     outdated: namesOf(pods.filter((pod) => revisionLabel(pod) !== updateRevision)),
   };
+}
+
+/** Rolls back to the revision that the members had. Without its number, `undo` takes the one before the newest. */
+export function undoCommand(facts: SetFacts, world: World): string {
+  const { number } = revisionRef(facts, facts.currentRevision, world);
+  const target = number === undefined ? [] : [`--to-revision=${number}`];
+  return kubectl(facts.namespace, 'rollout', 'undo', `sts/${facts.name}`, ...target);
 }

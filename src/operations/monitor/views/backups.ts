@@ -1,9 +1,9 @@
 import { parseTime } from '../../../base/time.ts';
-import { type BackupSchedule, covers, TASKS } from '../../base/backup-schedule.ts';
+import { TASKS } from '../../base/backup-schedule.ts';
 import { NOTHING_OBSERVED, type StatefulSet } from '../../base/observed.ts';
 import { quoter } from '../../base/quote.ts';
 import { shellQuote } from '../../base/text.ts';
-import { backupsOf, restoresOf, summaryOf } from '../backup-records.ts';
+import { backupsOf, restoresOf, schedulesOf, summaryOf } from '../backup-records.ts';
 import type { Backups, Scope, SetBackups } from '../types.ts';
 import { setsIn, type ViewContext } from './context.ts';
 
@@ -14,13 +14,16 @@ function backupsOfSet(set: StatefulSet, { cache, flags: { reach = '' } }: ViewCo
   const { namespace = '', name = '' } = set.metadata;
   const quote = quoter({ ...NOTHING_OBSERVED, pods: cache.ofSet('pods', set) });
   const backups = backupsOf(set, cache).map((backup) => ({ ...backup, path: quote(backup.path) }));
-  const schedules = cache.lists.schedules.all<BackupSchedule>(namespace).filter((schedule) => covers(schedule, set));
+  const schedules = schedulesOf(set, cache);
   const path = backups[0]?.path;
   // The path is untrusted, because anyone who may create a Backup object can choose it. So suggest no test command if
   // the path looks like a command-line option.
-  const test = path && !path.startsWith('-') ? `perdure restore ${shellQuote(path)} --test${reach}` : undefined;
+  // Only a Job can reach a restic repository on a claim.
+  const isUsable = path && !path.startsWith('-') && !path.startsWith('restic:/backups');
+  const key = schedules.some(({ spec }) => spec.encryptionKey) ? ' --key-file KEY_FILE' : '';
+  const test = isUsable ? `perdure restore ${shellQuote(path)} --test${key}${reach}` : undefined;
   return {
-    ...{ namespace, name, summary: summaryOf(backups) },
+    ...{ namespace, name, summary: summaryOf(set, cache) },
     backups: backups.slice(0, MAX_RECORDS),
     restores: restoresOf(set, cache, quote).slice(0, MAX_RECORDS),
     schedules: schedules.map(({ metadata, spec, status }) => ({

@@ -1,6 +1,5 @@
 import { cause } from '../../base/cause.ts';
-import { kubectl } from '../../base/commands.ts';
-import { revisionRef, revisionText, rolloutWaitsAt } from '../../base/facts/rollout.ts';
+import { revisionRef, revisionText, rolloutWaitsAt, undoCommand } from '../../base/facts/rollout.ts';
 import { memberSubject, setFacts } from '../../base/facts/set-facts.ts';
 import { fix } from '../../base/finding.ts';
 import { reason } from '../../base/reason.ts';
@@ -31,7 +30,7 @@ export const rolloutWaits = cause({
       ways: [
         fix(
           `roll back to ${revisionText(revisionRef(facts, facts.currentRevision, world))}; with Parallel the broken pod is replaced automatically`,
-          kubectl(facts.namespace, 'rollout', 'undo', `sts/${facts.name}`),
+          undoCommand(facts, world),
           ROLLBACK_RISK,
         ),
       ],

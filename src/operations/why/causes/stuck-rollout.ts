@@ -2,7 +2,7 @@ import { OPT_IN, optInsOf } from '../../../api/apps/stateful-set-opt-ins.ts';
 import { cause } from '../../base/cause.ts';
 import { deletePod, kubectl } from '../../base/commands.ts';
 import { unreadyFor } from '../../base/facts/pod-facts.ts';
-import { revisionRef, revisionText } from '../../base/facts/rollout.ts';
+import { revisionRef, revisionText, undoCommand } from '../../base/facts/rollout.ts';
 import { heldBack, heldBackText, memberSubject, setFacts } from '../../base/facts/set-facts.ts';
 import { isBrokenUpdate, neverReady } from '../../base/facts/stuck.ts';
 import { type Fix, fix } from '../../base/finding.ts';
@@ -37,17 +37,21 @@ export const stuckRollout = cause({
         text: 'A rollout goes from the highest ordinal down and waits for each pod. With OrderedReady, neither fixing the template nor rolling back replaces a pod that is not Ready; you must also delete it.',
         source: 'spec.updateStrategy, kubernetes#67250',
       },
-      ways: fixesOf(set, blocker.pod, revisionText(revisionRef(facts, currentRevision, world))),
+      ways: fixesOf(
+        set,
+        blocker.pod,
+        revisionText(revisionRef(facts, currentRevision, world)),
+        undoCommand(facts, world),
+      ),
       instead: true,
       next: [memberSubject(facts, blocker.name)],
     };
   },
 });
 
-function fixesOf(set: StatefulSet, pod: Pod, previous: string): Fix[] {
+function fixesOf(set: StatefulSet, pod: Pod, previous: string, undo: string): Fix[] {
   const { name = '', namespace = '' } = set.metadata;
   const member = pod.metadata.name ?? '';
-  const undo = kubectl(namespace, 'rollout', 'undo', `sts/${name}`);
   const edit = kubectl(namespace, 'edit', 'sts', name);
   if (optInsOf(set).replaceNeverReady && neverReady(pod))
     return [

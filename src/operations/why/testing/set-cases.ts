@@ -99,7 +99,7 @@ export const SET_CASES: readonly Case[] = [
     says: 'the rollout to revision 2 (web-new) is stuck: web-2 was updated and has not been Ready for 10m; web-0 and web-1 are waiting to be updated',
     ways: [
       [
-        'kubectl -n shop rollout undo sts/web',
+        'kubectl -n shop rollout undo sts/web --to-revision=1',
         'risk: the old version may be unable to read data that the new version has written',
       ],
       ['kubectl -n shop annotate sts web perdure.dev/stuck-rollout=replace-never-ready', 'keeps data'],

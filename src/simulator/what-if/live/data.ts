@@ -78,12 +78,7 @@ export async function withMembers(
     const status = policy?.status ?? {};
     const answers = await answersOf(set, snapshot, transport);
     const isFresh = leaderAmong(answers) !== undefined;
-    // Ignore the lag recorded by a DataPolicy in phase Settled. Such a policy is not probing its members, so the value
-    // may be long out of date.
-    const stored = (status.members ?? []).map((member) =>
-      status.phase === 'Settled' ? { ...member, lagReceived: 0 } : member,
-    );
-    const members = isFresh ? answers : stored;
+    const members = isFresh ? answers : (status.members ?? []);
     const leader = leaderAmong(members) ?? status.leader;
     found.set(key, { ...status, members, ...(leader && { leader }) });
     const source = isFresh ? 'as its members report' : 'as its DataPolicy last recorded';

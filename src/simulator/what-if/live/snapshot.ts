@@ -17,6 +17,7 @@ import { DATA_POLICIES, type PolicyStatus } from '../../../operations/policy/ind
 import { isPartitionManaged } from '../../../operations/policy/partition.ts';
 import type { KubeObject, ResourceId } from '../../../schema/object.ts';
 import { isStatus, StatusError } from '../../../schema/status.ts';
+import type { Trouble } from '../doubts.ts';
 import { WhatIfError } from '../what-if-error.ts';
 import { inferClasses, inferNodes, inferPriorityClasses, inferVolumes } from './inferred.ts';
 
@@ -51,6 +52,8 @@ export interface Snapshot {
    * The leader and member states of each set's database, by `namespace/name`. `withMembers` in data.ts fills this in.
    */
   readonly found: ReadonlyMap<string, PolicyStatus>;
+  /** By `namespace/name`. `withTroubles` in troubles.ts fills this in. */
+  readonly troubles?: ReadonlyMap<string, Trouble>;
   /** Resources requested by other pods, by node. */
   readonly taken: ReadonlyMap<string, Taken>;
   readonly notes: readonly string[];

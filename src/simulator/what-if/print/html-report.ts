@@ -1,10 +1,11 @@
+import { type ClusterFlags, forCluster } from '../../../operations/base/commands.ts';
 import { counted } from '../../../operations/base/text.ts';
 import { dataText } from '../../../operations/why/index.ts';
 import { durationText } from '../../../report/format.ts';
-import type { Block, HtmlReport, Section, Timeline, Track } from '../../../report/model.ts';
+import type { Block, HtmlReport, Section, Timeline, Toned, Track } from '../../../report/model.ts';
 import type { DataReport } from '../data/report.ts';
 import { memberName } from '../members.ts';
-import { isWrong, type Report, type StepReport } from '../report.ts';
+import { outcomeOf, type Report, type StepReport } from '../report.ts';
 import type { Stuck } from '../sets.ts';
 import { condensed } from './chain-lines.ts';
 import { endOf, endText, lossText, OUTCOME_TEXT, panelsOf } from './panels.ts';
@@ -12,16 +13,21 @@ import { isProblem, writesText } from './writes.ts';
 
 const note = (text: string): Block => ({ kind: 'text', tone: 'neutral', text });
 
+const verdictOf = (outcome: Report['outcome']): Toned => ({
+  text: OUTCOME_TEXT[outcome],
+  tone: outcome === 'as wanted' ? 'good' : outcome === 'unknown' ? 'unknown' : 'bad',
+});
+
 /**
  * Builds the report for `--html` and for the what-if view of `perdure ui`. The report has a section for each
  * StatefulSet, followed by a section for each step.
  */
-export function htmlReportOf(report: Report): HtmlReport {
+export function htmlReportOf(report: Report, flags: ClusterFlags = {}): HtmlReport {
   const { scenario, seed, nodes, notes, members, steps, outcome } = report;
   const names = nodes.map(({ name, zone }) => (zone === '' ? name : `${name} (${zone})`));
   return {
     title: `What if: ${scenario}`,
-    verdict: { text: OUTCOME_TEXT[outcome], tone: outcome === 'as wanted' ? 'good' : 'bad' },
+    verdict: verdictOf(outcome),
     summary: [
       `Simulated: ${durationText(endOf(report))} of virtual time, seed ${seed}.`,
       `${counted(nodes.length, 'node')}: ${names.join(', ')}`,
@@ -29,7 +35,7 @@ export function htmlReportOf(report: Report): HtmlReport {
     ].map(note),
     sections: [
       ...[...new Set(members.map(({ set }) => set))].map((set) => setSection(report, set)),
-      ...steps.map(stepSection),
+      ...steps.map((step, index) => stepSection(step, index, flags)),
     ],
   };
 }
@@ -104,7 +110,7 @@ function timelineOf(report: Report, set: string, data: DataReport | undefined): 
   };
 }
 
-function stepSection(step: StepReport, index: number): Section {
+function stepSection(step: StepReport, index: number, flags: ClusterFlags): Section {
   const events = (step.events ?? []).map((event) => [
     durationText(event.atMs),
     event.set,
@@ -113,19 +119,18 @@ function stepSection(step: StepReport, index: number): Section {
   const table: Block = { kind: 'table', label: 'Events', columns: ['At', 'StatefulSet', 'Event'], rows: events };
   return {
     heading: `${index + 1}. ${step.step}`,
-    verdict: isWrong(step)
-      ? { text: OUTCOME_TEXT.stuck, tone: 'bad' }
-      : { text: OUTCOME_TEXT['as wanted'], tone: 'good' },
+    verdict: verdictOf(outcomeOf(step)),
     blocks: [
       note(`At ${durationText(step.fromMs)}: ${endText(step)}`),
       ...(events.length === 0 ? [] : [table]),
-      ...step.notes.map(note),
-      ...step.stuck.flatMap(stuckBlocks),
+      // A refusal ends with the command that overrides it.
+      ...step.notes.map((text) => note(text.replace(/kubectl -n .*/, (command) => forCluster(command, flags)))),
+      ...step.stuck.flatMap((stuck) => stuckBlocks(stuck, flags)),
     ],
   };
 }
 
-function stuckBlocks({ subject, chain }: Stuck): Block[] {
+function stuckBlocks({ subject, chain }: Stuck, flags: ClusterFlags): Block[] {
   const { lines, rule, way } = condensed(chain);
   const blocks: Block[] = [
     { kind: 'text', tone: 'bad', text: `${subject}: ${chain.headline}` },
@@ -134,5 +139,7 @@ function stuckBlocks({ subject, chain }: Stuck): Block[] {
   if (rule !== null) blocks.push(note(rule));
   if (way === null) return blocks;
   blocks.push({ kind: 'text', text: `Fix: ${way.does} [${dataText(way.data)}]` });
-  return way.commands.length === 0 ? blocks : [...blocks, { kind: 'code', text: way.commands.join('\n') }];
+  return way.commands.length === 0
+    ? blocks
+    : [...blocks, { kind: 'code', text: way.commands.map((command) => forCluster(command, flags)).join('\n') }];
 }

@@ -41,6 +41,7 @@ export const OUTCOME_TEXT: Readonly<Record<Report['outcome'], string>> = {
   stuck: 'desired state not reached',
   'writes lost': 'acknowledged writes lost',
   'loss unknown': 'acknowledged writes may be lost',
+  unknown: 'outcome unknown',
 };
 
 /** How a step ended: `settled after 21s`, `still changing after 15m00s`. */

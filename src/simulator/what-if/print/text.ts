@@ -2,7 +2,7 @@ import { dataText, type Paint } from '../../../operations/why/index.ts';
 import { wrapped } from '../../../operations/why/print.ts';
 import type { DataEvent, DataReport, Span } from '../data/report.ts';
 import { type MemberLine, type MemberState, memberName } from '../members.ts';
-import { isWrong, type Report, type StepReport } from '../report.ts';
+import { outcomeOf, type Report, type StepReport } from '../report.ts';
 import type { Stuck } from '../sets.ts';
 import { condensed } from './chain-lines.ts';
 import {
@@ -199,10 +199,10 @@ function stepText(
   before: StepReport | undefined,
   { width, paint }: TextOptions,
 ): string {
-  const wrong = isWrong(step);
+  const wrong = outcomeOf(step) !== 'as wanted';
   const at = `at ${durationText(step.fromMs)}: `;
   const end = endText(step);
-  const outcome = OUTCOME_TEXT[wrong ? 'stuck' : 'as wanted'];
+  const outcome = OUTCOME_TEXT[outcomeOf(step)];
   const fits = `   ${at}${end}; ${outcome}`.length <= width;
   const lines = [
     wrapped(step.step, width, `${paint.bold(`${number}`)}  `, '   '),

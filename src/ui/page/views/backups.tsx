@@ -213,7 +213,7 @@ export function BackupsView(props: {
           Whether backups exist is unknown. The records need Perdure's CRDs, and permission to list them. To read a
           store instead:
         </p>
-        <Command text="perdure backup list STORE" />
+        <Command text={`perdure backup list STORE${props.cluster.reach}`} />
       </Empty>
     );
   if (sets.length === 0) return <Empty title="No StatefulSet has volumes or backups" />;

@@ -156,6 +156,11 @@ export function SetsView({ data, cluster }: { readonly data: Sets; readonly clus
               </span>
             </p>
             {pages > 1 && (
+              <Dim>
+                {order.length} of {total} are shown, worst first
+              </Dim>
+            )}
+            {pages > 1 && (
               <nav class="pages" aria-label="Pages">
                 {page > 1 && <a href={hrefWith({ page: page - 1 })}>Previous</a>}
                 <Dim>

@@ -8,7 +8,12 @@ import { currentParameters, href, hrefWith, navigate } from '../address.ts';
 import { Command, counted, Empty, Notice } from '../parts.tsx';
 import { request } from '../session.ts';
 
-const EXAMPLES = ['drain NODE', 'lose-zone ZONE', 'delete-pod POD', 'roll set=NAME IMAGE never-ready=1 then undo'];
+const EXAMPLES = [
+  'drain NODE',
+  'lose-zone ZONE',
+  'delete-pod POD',
+  'roll set=NAME IMAGE never-ready=1 then undo set=NAME',
+];
 
 /** Renders a simulation report. If `set` is given, the timelines of all other StatefulSets are collapsed. */
 function ReportSections({ report, set }: { readonly report: HtmlReport; readonly set: SetName | undefined }) {
@@ -96,7 +101,7 @@ export function WhatIfView({
         <p>A simulation runs on a copy of one namespace.</p>
       </Empty>
     );
-  const address = href('/api/what-if', { namespace, name: set?.name, scenario });
+  const address = href('/api/what-if', { namespace, scenario });
   return (
     <>
       <form class="card scenario" onSubmit={submit}>
