@@ -52,6 +52,10 @@ export function registerRestore(program: Command): void {
       'with --in-place: save the existing volumes to the store and overwrite them, if there is no room for new ones',
     )
     .addOption(new OverrideOption('--discard', 'replica-data', 'later-writes'))
+    .option(
+      '--old-secrets',
+      "go back to the backup's Secrets, which makes the passwords and tokens of its time valid again",
+    )
     .option('--no-safety-copy', 'with --in-place: do not also save the kept volumes to the store')
     .option(
       '--at <time>',

@@ -137,39 +137,33 @@ describe.skipIf(!canRun || !hasPostgres).concurrent('a restore in place', { time
     expect(await shop.digest()).toBe(saved);
   });
 
-  it('warns if the data that it returns to has an earlier password than the Secret', async (test) => {
+  it('gives the restored data the password that the Secret has now', async (test) => {
     const shop = await install('password', test);
     await shop.kube.ok(['create', 'secret', 'generic', 'login', '--from-literal=POSTGRES_PASSWORD=test']);
     await shop.kube.ok(['set', 'env', 'sts/db', '--from=secret/login']);
     await shop.kube.ok(['rollout', 'status', 'sts/db']);
-    await shop.digest();
-    await shop.save();
+    const saved = await shop.digest();
+    await shop.save('--with-secrets');
+    const newer = "it's $new\\ é";
+    const write = (password: string) =>
+      shop.kube.ok(['patch', 'secret/login', '-p', JSON.stringify({ stringData: { POSTGRES_PASSWORD: password } })]);
+    await write(newer);
+    const logsIn = (password: string) =>
+      shop.exec('db-0', [
+        'sh',
+        '-c',
+        'PGPASSWORD=$0 psql -wAt -h db-0.db -U postgres -c "select 1" 2>&1 || :',
+        password,
+      ]);
     const { warnings, keptVolumes } = await shop.restore(['--no-safety-copy']);
     expect(warnings.join()).not.toContain('password');
-    await shop.kube.ok(['patch', 'secret/login', '-p', '{"stringData":{"POSTGRES_PASSWORD":"newer"}}']);
-    expect((await shop.restore(['--no-safety-copy'])).warnings.join()).toContain(
-      'db-0 rejects the password of postgres in key POSTGRES_PASSWORD of Secret login',
-    );
-    expect((await shop.run(['volumes', 'use', keptVolumes])).warnings.join()).toContain(
-      'Secret login may have changed',
-    );
-  });
-
-  it('leaves the password of the replayed data in the Secret', async (test) => {
-    const shop = await install('replayed', test);
-    const write = (stringData: object) => shop.kube.ok(['patch', 'secret/login', '-p', JSON.stringify({ stringData })]);
-    await shop.kube.ok(['create', 'secret', 'generic', 'login', '--from-literal=POSTGRES_PASSWORD=test']);
-    await shop.kube.ok(['set', 'env', 'sts/db', '--from=secret/login']);
-    await shop.kube.ok(['rollout', 'status', 'sts/db']);
-    await shop.digest();
-    await shop.save('--with-secrets');
-    await shop.sql("alter role postgres password 'second'");
-    await shop.run(['backup', 'sts/db', shop.store, '--log']);
-    // The Secret changes after the end of the log, so only a login shows that its value is the right one.
-    await write({ POSTGRES_PASSWORD: 'second' });
-    const { warnings } = await shop.restore(['--no-safety-copy']);
-    expect(warnings.join()).not.toContain('rejects');
-    expect((await shop.exec('db-0', ['printenv', 'POSTGRES_PASSWORD'])).trim()).toBe('second');
+    expect(await shop.digest()).toBe(saved);
+    expect((await logsIn(newer)).trim()).toBe('1');
+    expect(await logsIn('test')).toContain('password authentication failed');
+    await write('newest');
+    await shop.run(['volumes', 'use', keptVolumes, '--accept', 'later-writes']);
+    expect((await logsIn('newest')).trim()).toBe('1');
+    expect(await logsIn('test')).toContain('password authentication failed');
   });
 
   it('keeps the old volumes if the restored database is later reinitialized', async (test) => {

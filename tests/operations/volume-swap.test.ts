@@ -17,12 +17,14 @@ import {
 import { forbidden } from '../../src/schema/status.ts';
 import { SIMULATED_PROFILE } from '../../src/simulator/backup/rows.ts';
 import { resources, startCluster, type TestCluster } from '../../src/testing/index.ts';
+import { keyFileWith } from '../rig/backups/keys.ts';
 import { intercepted, isWrite, killed, STRIDE } from '../rig/simulated/interrupt.ts';
 
 const { STATEFUL_SETS, DEPLOYMENTS, PODS, CONFIG_MAPS, SECRETS, NAMESPACES, NODES } = resources;
 const { PERSISTENT_VOLUME_CLAIMS: CLAIMS, PERSISTENT_VOLUMES: VOLUMES } = resources;
 const SAVED = { rows: ['saved'], replica: [], setting: 'saved', password: 'saved' };
 const LATER = { rows: ['saved', 'later'], replica: ['copy'], setting: 'later', password: 'later' };
+const keyFile = keyFileWith(0);
 const labels = { app: 'db' };
 const CLAIM = {
   metadata: { name: 'data' },
@@ -103,9 +105,17 @@ const ready = () =>
 const rows = (pod = 'db-0') => cluster.pod(pod, namespace).rows();
 const run = (operation, options, change = (context) => context) =>
   cluster.operate((context) => operation({ namespace, ...options }, change(context)));
-const save = (options = {}) => run(backup, { name: 'db', store: cluster.store, withSecrets: true, ...options });
+const save = (options = {}) =>
+  run(backup, { name: 'db', store: cluster.store, withSecrets: true, keyFile, ...options });
 // Simulated pods run no tar, so tests/backups covers the safety copy.
-const inPlace = () => ({ backup: { store: cluster.store, name: 'db' }, inPlace: true, safetyCopy: false });
+// With the backup's Secrets, a swap has the most objects to replace and to put back.
+const inPlace = () => ({
+  backup: { store: cluster.store, name: 'db' },
+  keyFile,
+  inPlace: true,
+  oldSecrets: true,
+  safetyCopy: false,
+});
 const kept = () => run(listKeptVolumes, {});
 
 /** Restores in place, and records a safety copy of the replaced volumes as that step would. */
@@ -892,16 +902,18 @@ it('protects the writes that a restore accepted before it was undone', async () 
   await expect(run(releaseVolumes, (await kept())[0])).rejects.toThrow('may have data');
 });
 
-it('warns beforehand about changed Secrets, and about the backup of another workload', async () => {
+it('keeps the present Secret, also on the way back', async () => {
+  await install();
+  await run(restore, { ...inPlace(), oldSecrets: false });
+  expect(await inService()).toEqual({ ...SAVED, password: 'later' });
+  await applyAsHelm(configuration('newest')[1]);
+  await goBack();
+  expect(await inService()).toEqual({ ...LATER, password: 'newest' });
+});
+
+it('warns beforehand about the backup of another workload', async () => {
   const warnings = async () => (await run(planRestore, inPlace())).warnings.join();
   await install();
-  expect(await warnings()).toMatch(/replace .*Secret db.*undoes any password change/);
-  await cluster.advance(5000);
-  await save({ withSecrets: false });
-  expect(await warnings()).toBe('');
-  await cluster.advance(5000);
-  await applyAsHelm(...configuration('newest'));
-  expect(await warnings()).toContain('Secret db may have changed');
   const source = namespace;
   namespace = 'default';
   await applyAsHelm(...configuration('saved'), workload());

@@ -50,6 +50,7 @@ export function useModelProfile({ engine, elects, hasManager }) {
     shutdown: engine === 'postgresql' ? { ask: model('before-stop'), signal: 'INT' } : undefined,
     backup: {
       verbatim: true,
+      ...(engine !== 'redis' && { adoptPassword: model('adopt') }),
       ...Object.fromEntries(['survey', 'save', 'load', 'read'].map((each) => [each, model(each)])),
     },
   });
@@ -88,6 +89,8 @@ export class Containers {
       const data = { ...JSON.parse(input), files: database.newId() };
       return void this.#overwrite(database.volumeOf(pod, 'data'), data, 'a load', process);
     }
+    if (verb === 'adopt')
+      return void Object.assign(database.volumeOf(pod, 'data').data, { password: input.split('\n')[1] });
     const server = this.member(pod);
     if (verb === 'status') return JSON.stringify(database.report(server));
     if (verb === 'hand-over') return void database.switchOver(argument);

@@ -162,7 +162,7 @@ export async function saveLog(context: Context, options: LogOptions): Promise<Sh
     pieces,
     previous,
     firstBase,
-    present: await manifestsOfPiece(context, source, backup),
+    present: await manifestsOfPiece(context, source, backup, destination),
     finishMeasuring: await beginMeasuring(context, source, options, isSmall(backup, previous)),
   };
   const saved = await savePiece(context, archive, log).catch(interrupted);

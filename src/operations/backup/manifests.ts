@@ -39,6 +39,7 @@ import { withClaimMetadata } from './claim-metadata.ts';
 import { withManagersOf } from './field-managers.ts';
 import { ownPolicies } from './own-policies.ts';
 import { withSchedules } from './saved-schedules.ts';
+import { outlineOf } from './secret-outlines.ts';
 
 const ROLES = { ...CLUSTER_ROLES, resource: 'roles' };
 const ROLE_BINDINGS = { ...CLUSTER_ROLES, resource: 'rolebindings' };
@@ -66,11 +67,12 @@ interface Wanted {
   readonly set: KubeObject;
   readonly pods: readonly Pod[];
   readonly profile: string;
-  readonly withSecrets: boolean;
+  /** If false, the Secrets are only outlined. If absent, they are not read. */
+  readonly withSecrets?: boolean | undefined;
 }
 
 /**
- * Reads the manifests of a workload and of everything it needs to run elsewhere. Secrets are included only on request.
+ * Reads the manifests of a workload and of everything it needs to run elsewhere. Secrets have values only on request.
  *
  * Some kinds, such as NetworkPolicy, are not essential for a restore. If reading one is forbidden, it is skipped and
  * listed in `unread`. An incomplete backup is better than none.
@@ -122,6 +124,10 @@ export async function manifestsFor(client: Client, { set, pods, profile, withSec
   const namedClaims = namedClaimsOf(typed, claims);
   // The Roles of earlier releases cannot list schedules, which must not make their backups incomplete.
   const schedules = ((await read(here(BACKUP_SCHEDULES)).catch(unlessForbidden)) ?? []) as readonly BackupSchedule[];
+  const used = read(here(SECRETS), withSecrets === undefined ? [] : [...secrets, ...pulls, ...logins]);
+  const ownSecrets = withSecrets
+    ? await used
+    : ((await used.catch(unlessForbidden)) ?? []).map((each) => outlineOf(each, false));
   const objects = [
     ...(await tryRead(
       STORAGE_CLASSES,
@@ -134,7 +140,7 @@ export async function manifestsFor(client: Client, { set, pods, profile, withSec
     ...(await tryRead(here(ROLES), bound('Role'))),
     ...bindings,
     ...(await read(here(CONFIG_MAPS), configMaps)),
-    ...(await read(here(SECRETS), withSecrets ? [...secrets, ...pulls, ...logins] : [])),
+    ...ownSecrets,
     ...(await read(here(SERVICES))).filter((service) => isServiceOf(typed, pods, service)),
     ...(await read(here(POD_DISRUPTION_BUDGETS))).filter(selectsBy('selector')),
     ...ownPolicies((await tryRead(here(NETWORK_POLICIES))).filter(selectsBy('podSelector'))),

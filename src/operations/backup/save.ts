@@ -12,11 +12,12 @@ import type { Volume } from '../workload/volumes.ts';
 import type { BackupStatus, SavedVolume } from './format.ts';
 import { manifestOf, manifestsFor } from './manifests.ts';
 import type { Ownership } from './retention/owner.ts';
+import { NEEDS_KEY, NOT_ASKED, outlineIn } from './secret-outlines.ts';
 import type { VolumeOptions } from './volumes/plan.ts';
-import type { Destination } from './write.ts';
+import { type Destination, encrypts } from './write.ts';
 
 export interface SaveOptions extends VolumeOptions {
-  /** Also saves the Secrets that the pods use. */
+  /** Also saves the values of the Secrets that the pods use, if the backup is encrypted. */
   readonly withSecrets?: boolean | undefined;
   /** Copies the files of MySQL or MariaDB instead of taking a dump. */
   readonly physical?: boolean | undefined;
@@ -65,6 +66,12 @@ export interface SaveOrder {
 /** The backup's end time. It is rounded up to a whole second, so that no write in the backup is later. */
 export const endOf = ({ clock }: Context): string => rfc3339(clock.now() + 999);
 
+/** Why the backup has no Secret's value, or null if it has them. */
+export function whyNoSecrets({ options, destination }: SaveOrder): string | null {
+  if (!options.withSecrets) return NOT_ASKED;
+  return encrypts(destination) ? null : NEEDS_KEY;
+}
+
 export async function readManifests(
   context: Context,
   { set, profile }: Workload,
@@ -81,10 +88,10 @@ export async function readManifests(
     const kept = order.kept?.objects.find(
       ({ kind, metadata }) => kind === each.kind && metadata.name === each.metadata.name,
     );
-    return kept === undefined ? each : manifestOf(kept);
+    return kept === undefined || outlineIn(each) ? each : manifestOf(kept);
   });
   const records = (order.leaderRecords ?? []).map(({ subsets: _, ...record }) => manifestOf(record as KubeObject));
-  return { ...found, manifests: [...manifests, ...records], withSecrets };
+  return { ...found, manifests: [...manifests, ...records], whyNoSecrets: whyNoSecrets(order) };
 }
 
 /**

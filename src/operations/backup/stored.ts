@@ -19,6 +19,7 @@ import {
 } from './description.ts';
 import { formatDocuments, readDocuments } from './documents.ts';
 import { type Backup, type StoredFile, type TestStatus, withoutObjects } from './format.ts';
+import { withOutlines } from './secret-outlines.ts';
 import { type BackupStore, DESCRIPTION } from './stores/store.ts';
 
 /** The bytes that the store returned differ from those that were written. */
@@ -86,12 +87,20 @@ async function manifestsOf(store: BackupStore, name: string, readable: Backup, i
     const digest = new Digest();
     const manifests = await readDocuments(digest.through(store.read(name, 'manifests.yaml')));
     const { sha256 } = digest.result();
-    return { backup: readable, manifests, isEdited: (readable.status.manifestsSha256 ?? sha256) !== sha256 };
+    return {
+      backup: readable,
+      manifests: withOutlines(manifests),
+      isEdited: (readable.status.manifestsSha256 ?? sha256) !== sha256,
+    };
   }
   const [first, ...manifests] = await readDocuments(decrypt(store.read(name, 'manifests.yaml.age'), identities));
   const sealed = asBackup(first);
   if (!isDeepStrictEqual(asSaved(readable), withoutObjects(sealed))) throw new Error(`${DESCRIPTION} was changed`);
-  return { backup: { ...sealed, status: { ...readable.status, ...sealed.status } }, manifests, isEdited: false };
+  return {
+    backup: { ...sealed, status: { ...readable.status, ...sealed.status } },
+    manifests: withOutlines(manifests),
+    isEdited: false,
+  };
 }
 
 function filesOf(store: BackupStore, name: string, backup: Backup) {

@@ -15,6 +15,7 @@ import { saveDirectly } from './direct/save.ts';
 import { formatDocuments } from './documents.ts';
 import { type Backup, type StoredFile, withoutObjects } from './format.ts';
 import { keyIdsOf } from './history/keys.ts';
+import { storedForm } from './secret-outlines.ts';
 import { AccessDenied, type BackupStore, type Draft, fromStore } from './stores/store.ts';
 
 /** Where a backup goes, and in which form. */
@@ -26,6 +27,10 @@ export interface Destination {
   /** True if `compression` fell back to gzip because this version of Node.js cannot write zstd. */
   readonly prefersZstd?: boolean;
 }
+
+/** A restic repository encrypts by itself. */
+export const encrypts = ({ store, recipients }: Destination): boolean =>
+  recipients !== null || store.repository !== undefined;
 
 interface FileSource {
   readonly member: Member | Pick<Member, 'run' | 'text'>;
@@ -184,7 +189,8 @@ export async function writeBackup(
       allRead = allRead.then((isRead) => isRead && readBack(reading, draft, fileOf(each.file), each));
     return allRead;
   };
-  const storeManifests = async (documents: readonly object[], isRead: boolean): Promise<Measured> => {
+  const storeManifests = async (manifests: readonly KubeObject[], isRead: boolean, sealed?: Backup) => {
+    const documents = [...(sealed ? [sealed] : []), ...storedForm(manifests, encrypts(destination))];
     // Write a newline if there are no manifests, because restic cannot store an empty file.
     const stored = await put('manifests.yaml', Readable.from([Buffer.from(formatDocuments(documents) || '\n')]));
     if (isRead) await readBack(quietly, draft, fileOf('manifests.yaml'), stored);
@@ -214,7 +220,7 @@ export async function writeBackup(
     const backup: Backup = { ...described, spec, status: { ...described.status, readBack: isRead } };
     // backup.yaml is never encrypted, so someone without the key could edit it to match other data. To detect that, an
     // encrypted backup keeps a copy of it among the encrypted manifests. A restore compares the two.
-    const stored = await (early ?? storeManifests(recipients === null ? manifests : [backup, ...manifests], isRead));
+    const stored = await (early ?? storeManifests(manifests, isRead, recipients === null ? undefined : backup));
     const readable: Backup =
       recipients === null
         ? { ...backup, status: { ...backup.status, manifestsSha256: stored.sha256 } }

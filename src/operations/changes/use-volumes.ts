@@ -29,7 +29,6 @@ import {
   whyUnhealthy,
 } from '../policy/snapshot.ts';
 import { nameOf, typed } from '../workload/objects.ts';
-import { warnOfNewerSecrets } from '../workload/passwords.ts';
 import { type ChangeState, inSequence, memberOf, type Run, refuse, type Step, type Work } from './change.ts';
 import { planStops } from './gate/evict.ts';
 import { startsFailover } from './gate/failover.ts';
@@ -126,7 +125,6 @@ async function plan(run: Run, view: View, name: string, discard: boolean): Promi
   checkWrites(member, snapshot, kept, { discard, isLost });
   await checkWhole(run.context, kept);
   await checkSwap(run, member, [...parkedNames(kept), ...kept.bindings.map(({ claim }) => nameOf(claim))]);
-  if (discard) await warnOfNewerSecrets(run.context, typed(set), kept.createdAt);
   await warnOfNamedClaims(run.context, kept);
   const reason = `replaced by ${setName(kept)}`;
   const back = gateBackTo(kept);

@@ -11,7 +11,7 @@ import { migrationOf } from '../databases/day-two.ts';
 import { clusterAccess } from '../workload/cluster-access.ts';
 import { workloadOf } from '../workload/database.ts';
 import { liveVersionOf, nameOf, typed } from '../workload/objects.ts';
-import { warnOfNewerSecrets, warnOfRejectedPasswords } from '../workload/passwords.ts';
+import { ensureLogins, mayHaveChangedSince } from '../workload/passwords.ts';
 import { referenceTo } from '../workload/workload.ts';
 import { recordReplaced } from './custodian.ts';
 import { abandonedJournal, checkNoRival } from './journal.ts';
@@ -201,7 +201,6 @@ async function putIntoService({ context, set, sets, takeOver, commit }: Locked, 
   const kept = await useSet(context, set, `replaced by ${name}`, { starts: true, keepsFields: !isUndo, beforeStop });
   commit();
   await (isUndo ? returnReplicaSets : startReplicaSets)(context, namespace, workload);
-  await warnOfNewerSecrets(context, typed(set.workload), set.createdAt);
   if (set.memoryCopy !== undefined) context.warn(memoryHint(set.memoryCopy));
   return kept;
 }
@@ -227,7 +226,7 @@ export async function useWorkloadVolumes(options: UseVolumesOptions, given: Oper
   const workload = referenceTo(typed(manifest));
   if (manifest.spec.replicas === 0)
     context.warn(`${workload} is scaled to 0, as it was when these volumes were replaced`);
-  else await withSwapLock(context, lock, null, (within) => confirmUse(within, options, manifest, kept));
+  else await withSwapLock(context, lock, null, (within) => confirmUse(within, options, manifest, kept, set?.createdAt));
   return { workload, ...(kept && { kept: setName(kept) }), warnings: context.warnings };
 }
 
@@ -237,6 +236,7 @@ async function confirmUse(
   { namespace, name }: VolumesOptions,
   manifest: KubeObject,
   kept: VolumeSet | undefined,
+  replacedAt = '',
 ): Promise<void> {
   const workload = referenceTo(typed(manifest));
   context.report({ kind: 'step', step: 'check', description: 'check that the whole database serves' });
@@ -249,7 +249,10 @@ async function confirmUse(
   await checkSideServes(context, namespace, manifest);
   await recordReplaced(context, { namespace, workload: manifest });
   const live = await liveVersionOf(context, namespace, manifest);
-  if (live !== null) await warnOfRejectedPasswords(context, await workloadOf(context, typed(live)));
+  if (live === null) return;
+  await ensureLogins(context, await workloadOf(context, typed(live)), {
+    mayDiffer: ({ secret }) => mayHaveChangedSince(context, namespace, secret.name, replacedAt),
+  });
 }
 
 const memoryHint = (address: string): string =>

@@ -1,4 +1,5 @@
 import type { Container } from '../base/observed.ts';
+import type { AccountDriver } from './account-driver.ts';
 import type { Session } from './driver.ts';
 import type { LogDriver } from './log-driver.ts';
 
@@ -95,10 +96,12 @@ export interface BackupProfile {
    */
   readonly recover?: Command;
   /**
-   * Reads a user name and a password, one line each. If the loaded files reject that login, it sets the password, and
-   * prints `perdure-adopted` on stderr. Only built-in profiles have it.
+   * Reads a user name and a password, one line each. If the loaded files have that account, and it has a password, it
+   * gets this one instead. Only built-in profiles have it.
    */
   readonly adoptPassword?: Command;
+  /** The accounts that `adoptPassword` is run for, besides those that the database's `AccountDriver` finds. */
+  readonly accounts?: AccountDriver['conventions'];
   /** Removes the files that only the first start needed. */
   readonly finish?: Command;
   /** Reads and prints all data of a running database. */

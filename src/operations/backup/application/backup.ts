@@ -30,7 +30,7 @@ import {
 } from '../format.ts';
 import { manifestOf } from '../manifests.ts';
 import { OTHER_SECRETS } from '../retention/change.ts';
-import { endOf, type SaveOrder, totalsOf } from '../save.ts';
+import { endOf, type SaveOrder, totalsOf, whyNoSecrets } from '../save.ts';
 import { saveClaims } from '../save-claims.ts';
 import { saveWorkload } from '../save-workload.ts';
 import { writeBackup } from '../write.ts';
@@ -171,7 +171,11 @@ const partOf = ({ workload, backup: { metadata, status } }: SavedPart): Part => 
   sha256: status.sha256,
 });
 
-function inventoryOf({ objects, unread }: Application, parts: readonly SavedPart[], withSecrets: boolean): Inventory {
+function inventoryOf(
+  { objects, unread }: Application,
+  parts: readonly SavedPart[],
+  noSecrets: string | null,
+): Inventory {
   const claims = objects.filter(({ kind }) => kind === 'PersistentVolumeClaim');
   const mounted = (objects.filter(isWorkload) as unknown as readonly StatefulSet[]).flatMap((set) =>
     volumesOf(set, '').flatMap((volume) => claimsFor(set, volume, claims)),
@@ -187,7 +191,7 @@ function inventoryOf({ objects, unread }: Application, parts: readonly SavedPart
         reason: 'none of its StatefulSets or Deployments mounts it',
       })),
     ...unread.map((name) => ({ name, reason: 'no permission to list them' })),
-    ...(withSecrets ? [] : [{ name: OTHER_SECRETS, reason: 'Secrets are saved only with --with-secrets' }]),
+    ...(noSecrets === null ? [] : [{ name: OTHER_SECRETS, reason: noSecrets }]),
     { name: 'custom resources and cluster-scoped objects', reason: 'unknown: they are not searched for' },
   ];
   return {
@@ -199,7 +203,7 @@ function inventoryOf({ objects, unread }: Application, parts: readonly SavedPart
 
 async function saveApplication(context: Context, application: Application, order: SaveOrder): Promise<Backup> {
   const { namespace, name: statefulSet, uid, objects } = application;
-  const { destination, name, holdsUntil, options } = order;
+  const { destination, name, holdsUntil } = order;
   try {
     const parts = await saveParts(context, objects.filter(isWorkload), order);
     const shared = await saveSharedClaims(context, parts, order);
@@ -234,7 +238,7 @@ async function saveApplication(context: Context, application: Application, order
         ...(unsaved.length > 0 && { contents: { altered: listed(unsaved) } }),
         ...(partial && { partial }),
         readBack: all.every(({ status }) => status.readBack),
-        inventory: inventoryOf(application, parts, options.withSecrets ?? false),
+        inventory: inventoryOf(application, parts, whyNoSecrets(order)),
         consistency: weakest(all.map(({ status }) => status.consistency)),
         parts: parts.map(partOf),
         ...(shared.length > 0 && { sharedClaims: shared.map(partOf) }),

@@ -1,4 +1,5 @@
 // Each log piece has the manifests of its time, so that restored data gets the Secrets and settings that belong to it.
+
 import type { KubeObject } from '../../../schema/object.ts';
 import type { Context } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';
@@ -8,6 +9,7 @@ import type { Backup } from '../format.ts';
 import { manifestsFor } from '../manifests.ts';
 import type { Source } from '../source.ts';
 import type { StoredBackup } from '../stored.ts';
+import { type Destination, encrypts } from '../write.ts';
 import { isLater } from './windows.ts';
 
 /** A pod template that the leader does not run may be that of a failed rollout. */
@@ -18,17 +20,18 @@ function runsTemplate({ set, leader }: Source): boolean {
   return leader.pod.metadata.labels?.['controller-revision-hash'] === updateRevision;
 }
 
-/** The manifests for a new piece. It has Secrets only if its base does. A failure is only a warning. */
-export async function manifestsOfPiece(context: Context, source: Source, base: Backup) {
+/** The manifests for a new piece. It has Secrets only if its base does, and it is encrypted. A failure is only a warning. */
+export async function manifestsOfPiece(context: Context, source: Source, base: Backup, destination: Destination) {
   const { set, leader, profile } = source;
-  const withSecrets = base.status.inventory?.saved.some((each) => each.startsWith('Secret ')) === true;
+  const baseHasSecrets = base.status.inventory?.saved.some((each) => each.startsWith('Secret ')) === true;
+  const withSecrets = (baseHasSecrets && encrypts(destination)) || undefined;
   try {
     const wanted = { set, pods: leader.pods, profile: profile.name, withSecrets };
     const { manifests, claimSizes } = await manifestsFor(context.client, wanted);
     return { manifests: manifests.filter((each) => !isWorkload(each) || runsTemplate(source)), claimSizes };
   } catch (error) {
     context.signal.throwIfAborted();
-    context.warn(`the log is saved without the present manifests: ${(error as Error).message}`);
+    context.warn('fallback', `the log is saved without the present manifests: ${(error as Error).message}`);
     return { manifests: [] };
   }
 }

@@ -24,7 +24,7 @@ interface Source {
   readonly copied?: ReadonlyMap<string, string | null>;
   /** The marker files that a restore recreates. */
   readonly markers?: readonly string[];
-  readonly withSecrets: boolean;
+  readonly whyNoSecrets: string | null;
   readonly manifests: readonly KubeObject[];
   /** Resources that the user is not allowed to read. */
   readonly unread: readonly string[];
@@ -101,8 +101,7 @@ export function inventoryOf(source: Source): Inventory {
     manifests.some((each) => each.kind === kind && each.metadata.name === name);
   for (const name of configMaps) if (has('ConfigMap', name)) account(`ConfigMap ${name}`, null);
   for (const name of secrets)
-    if (!source.withSecrets) account(`Secret ${name}`, 'Secrets are saved only with --with-secrets');
-    else if (has('Secret', name)) account(`Secret ${name}`, null);
+    if (source.whyNoSecrets !== null || has('Secret', name)) account(`Secret ${name}`, source.whyNoSecrets);
   for (const resource of unread) account(resource, 'no permission to read them');
 
   if (survey === null && pod !== undefined) account('data outside the volumes', 'unknown: the profile has no survey');

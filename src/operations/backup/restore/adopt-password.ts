@@ -1,25 +1,37 @@
-// A backup without Secrets may have an administrator's password that was changed since, and that no one knows any more.
-// Neither the probes nor Perdure could log in to that data, which would show only after the workload had stopped.
+// Most databases keep their passwords with their data. A restore brings back data, not access, so the loaded files get
+// the passwords that the Secrets have, before any client can connect.
 import { Readable } from 'node:stream';
-import { keyText } from '../../accounts/sources.ts';
+import type { KubeObject } from '../../../schema/object.ts';
+import { decoded, keyText, type Sources } from '../../accounts/sources.ts';
 import { failedTo } from '../../base/context.ts';
-import { unlessForbidden } from '../../base/reads.ts';
-import { mayHaveChangedSince, type StoredAccount, storedAccounts } from '../../workload/passwords.ts';
+import { nameOf } from '../../workload/objects.ts';
+import { type EarlierPasswords, mayHaveChangedSince } from '../../workload/passwords.ts';
 import type { Member } from '../../workload/transfer/member.ts';
-import type { DatabaseRun } from './run.ts';
+import { type Login, loginsOf, textIn } from './access/accounts.ts';
+import type { DatabaseRun, Run } from './run.ts';
 
-/** The administrator, if its Secret is newer than the backup and is not restored with it. */
-async function newerAdministrator({ context, target, stored }: DatabaseRun): Promise<StoredAccount | undefined> {
-  const account = (await storedAccounts(context, target)).find(({ isAdmin }) => isAdmin);
-  if (account === undefined) return undefined;
-  const { name } = account.secret;
-  if (target.objects.some(({ kind, metadata }) => kind === 'Secret' && metadata.name === name)) return undefined;
-  return (await mayHaveChangedSince(context, target.namespace, name, stored.backup.status.holdsUntil))
-    ? account
-    : undefined;
+const sourcesIn = (objects: readonly KubeObject[]): Sources =>
+  new Map(
+    objects.map((each) => [`${each.kind}/${nameOf(each)}`, each.kind === 'Secret' ? decoded(each) : (each.data ?? {})]),
+  );
+
+/**
+ * Whether the Secret is as it was when the data was saved. Its password is then not set: the database may have been
+ * given another on purpose, and the one in the Secret must not become valid again.
+ */
+async function isAsSaved({ context, target, stored, pieces }: Run, { secret }: Login, password: string) {
+  const { metadata, spec, status } = stored.backup;
+  if (pieces.length === 0 && textIn(sourcesIn(stored.manifests), secret) === password) return true;
+  const isAtSource = target.namespace === metadata.namespace && nameOf(target.set) === spec.statefulSet;
+  if (!isAtSource || !target.keptSecrets.includes(secret.name)) return false;
+  return !(await mayHaveChangedSince(context, target.namespace, secret.name, status.holdsUntil));
 }
 
-/** Gives the loaded data of a restore in place the administrator's present password, if it rejects that. */
+export const earlierPasswords = (run: Run): EarlierPasswords => ({
+  mayDiffer: async (account) => !(await isAsSaved(run, account, account.password)),
+  of: ({ secret }) => textIn(sourcesIn(run.stored.manifests), secret),
+});
+
 export async function adoptPassword(
   run: DatabaseRun,
   loader: Member,
@@ -27,19 +39,16 @@ export async function adoptPassword(
 ): Promise<void> {
   const { context, target } = run;
   const command = target.commands.adoptPassword;
-  if (command === undefined || !target.inPlace) return;
-  const account = await newerAdministrator(run).catch(unlessForbidden);
-  if (!account) return;
-  const { user, password, secret } = account;
-  const onMessages = (text: string): void => {
-    if (text.includes('perdure-untried'))
-      context.warn(`it is not known whether the backup accepts the password of ${user} in ${keyText(secret)}`);
-    if (text.includes('perdure-adopted'))
-      context.warn(
-        `the backup has an earlier password for ${user}, so the restored database gets the one in ${keyText(secret)}`,
-      );
-  };
-  await loader
-    .run(command, locations, { input: Readable.from([Buffer.from(`${user}\n${password}\n`)]), onMessages })
-    .catch(failedTo(context, `the restored data could not be given the password in ${keyText(secret)}`));
+  if (command === undefined) return;
+  const sources = sourcesIn([...target.peers, ...target.objects]);
+  const logins = loginsOf(target, sources);
+  for (const login of logins.filter((each) => logins.find(({ user }) => user === each.user) === each)) {
+    const { user, secret } = login;
+    const password = textIn(sources, secret) ?? '';
+    const isOneLine = /^[^\n]+$/.test(password) && !user.includes('\n');
+    if (!isOneLine || (await isAsSaved(run, login, password))) continue;
+    await loader
+      .run(command, locations, { input: Readable.from([Buffer.from(`${user}\n${password}\n`)]) })
+      .catch(failedTo(context, `the restored data could not be given the password in ${keyText(secret)}`));
+  }
 }

@@ -31,13 +31,9 @@ async function wouldChange(context: Context, { target, object }: Placed, live: K
   );
 }
 
-/** Certificates, tokens and pull Secrets differ between namespaces, and a copy works with those of its own. */
-const isPerNamespace = ({ kind, type, data = {} }: KubeObject): boolean =>
-  kind === 'Secret'
-    ? /^kubernetes\.io\/(tls|dockercfg|dockerconfigjson|service-account-token)$/.test(String(type))
-    : kind === 'ConfigMap' &&
-      Object.keys(data).length > 0 &&
-      Object.keys(data).every((key) => /\.(crt|pem)$/.test(key));
+/** Certificates differ between namespaces, and a copy works with those of its own. */
+const isPerNamespace = ({ kind, data = {} }: KubeObject): boolean =>
+  kind === 'ConfigMap' && Object.keys(data).length > 0 && Object.keys(data).every((key) => /\.(crt|pem)$/.test(key));
 
 /** @throws OperationError if the namespace has different objects under the names of the copy's */
 export async function checkNoneReplaced(
@@ -52,7 +48,7 @@ export async function checkNoneReplaced(
       .get<KubeObject>(each.target, each.object.metadata.name ?? '')
       .catch(nullIfMissing);
     if (live === null || isLeftOver(live) || !(await wouldChange(context, each, live))) continue;
-    if (isPerNamespace(each.object)) context.warn(`the copy uses the ${textOf(each.object)} that ${namespace} has`);
+    if (isPerNamespace(each.object)) context.note(`the copy uses the ${textOf(each.object)} that ${namespace} has`);
     else different.push(each.object);
   }
   if (different.length > 0)
@@ -113,5 +109,5 @@ export async function keepPrevious(
     // An interrupted run of this restore has already saved it.
     .catch((error: unknown) => isStatus(error, 'AlreadyExists') || Promise.reject(error))
     .catch(failedTo(context, 'its previous version could not be kept'));
-  context.warn(`the backup's version replaces ${textOf(placed.object)}. The previous one is kept in ${textOf(copy)}`);
+  context.note(`the backup's version replaces ${textOf(placed.object)}. The previous one is kept in ${textOf(copy)}`);
 }

@@ -8,6 +8,7 @@ import { nullIfMissing } from '../../base/reads.ts';
 import { namesNeeded } from '../../workload/references.ts';
 import { isWorkload } from '../../workload/workload.ts';
 import { setApart } from '../apart.ts';
+import { outlineIn } from '../secret-outlines.ts';
 import { type Setting, settingsOf } from '../settings.ts';
 import { HOST_ADDRESS, namespacePattern, SERVICE_DOMAIN } from './offline.ts';
 
@@ -128,7 +129,7 @@ export async function linksToSource(
   // If several workloads share a ConfigMap or Secret, it is restored with only one of them, and may be missing from
   // `objects`. So search the other workloads' objects too.
   const others = setApart(
-    (move.peers ?? []).filter((each) => !isWorkload(each)),
+    (move.peers ?? []).filter((each) => !isWorkload(each) && !outlineIn(each)),
     move,
   ).objects;
   const { configMaps, secrets } = namesNeeded(set, { optional: true });

@@ -1,5 +1,5 @@
 import { deepEqual } from '../../../base/json.ts';
-import { NAMESPACES, PERSISTENT_VOLUME_CLAIMS, PODS, SECRETS, SERVICE_ACCOUNTS } from '../../../client/resources.ts';
+import { NAMESPACES, PERSISTENT_VOLUME_CLAIMS, PODS, SERVICE_ACCOUNTS } from '../../../client/resources.ts';
 import { targetOf } from '../../../client/target-of.ts';
 import type { KubeObject, ResourceId } from '../../../schema/object.ts';
 import { labelSelectorMatcher } from '../../../schema/selectors.ts';
@@ -15,11 +15,9 @@ import { DATA_PROFILES } from '../../databases/profile.ts';
 import { isClaimOf } from '../../workload/claims.ts';
 import { isLeaderRecord, leaderRecords, type Placed } from '../../workload/leader-records.ts';
 import { until } from '../../workload/pods/wait.ts';
-import { namesNeeded } from '../../workload/references.ts';
 import { kindOf, sourceOf, templateNames, volumesOf } from '../../workload/volumes.ts';
 import { firstMember, resourceOf } from '../../workload/workload.ts';
 import { checkNoClientsTaken, checkNoneReplaced, FIELD_MANAGER, keepPrevious } from './existing.ts';
-import { withoutLaterKeys } from './later-keys.ts';
 import { loaderPodName } from './loader.ts';
 import type { Run } from './run.ts';
 import { type Target, TEST_LABEL } from './target.ts';
@@ -47,8 +45,17 @@ const placed = ({ objects, namespace }: Target): readonly Placed[] =>
  * Whether an existing object is kept instead of being overwritten. A test's NetworkPolicies are always written, because
  * the test must not start without them.
  */
-const isLeftAlone = ({ test }: Target, { target, object: { kind = '' } }: Placed): boolean =>
-  target.namespace === undefined || (SHARED.includes(kind) && !(test && kind === 'NetworkPolicy'));
+function isLeftAlone({ test, replacedSecrets }: Target, { target, object: { kind = '', metadata } }: Placed): boolean {
+  if (kind === 'Secret') return !replacedSecrets.includes(metadata.name ?? '');
+  return target.namespace === undefined || (SHARED.includes(kind) && !(test && kind === 'NetworkPolicy'));
+}
+
+/** Adds the keys that an existing Secret lacks. Its values stay. */
+async function completeSecret({ client }: Context, { target, object }: Placed, live: KubeObject): Promise<void> {
+  const lacking = Object.entries(object.data ?? {}).filter(([key]) => live.data?.[key] === undefined);
+  const patch = { data: Object.fromEntries(lacking) };
+  if (lacking.length > 0) await client.patch(target, live.metadata.name ?? '', 'merge', patch);
+}
 
 /**
  * Refuses the restore if the namespace already has any of these:
@@ -98,18 +105,6 @@ export async function checkPlace(
   const own = placed(target).filter((each) => !isLeftAlone(target, each) && !isLeaderRecord(target, each.object));
   await checkNoneReplaced(context, target, own, isLeftOver);
   await checkNoClientsTaken(context, target, pods);
-}
-
-export async function checkSecrets({ client }: Context, { namespace, set, objects, peers }: Target): Promise<void> {
-  const find = (name: string): Promise<unknown> => client.get({ ...SECRETS, namespace }, name).catch(nullIfMissing);
-  const saved = new Set(
-    [...objects, ...peers].filter(({ kind }) => kind === 'Secret').map(({ metadata }) => metadata.name),
-  );
-  for (const secret of namesNeeded(set, { optional: false }).secrets)
-    if (!saved.has(secret) && (await find(secret)) === null)
-      throw new OperationError(
-        `it needs Secret ${secret}, which is not in the backup. Nothing was changed. Back up with --with-secrets, or create it in the target namespace (for a test, that of --test-in).`,
-      );
 }
 
 const rejected = (context: Context, { kind, metadata }: KubeObject) =>
@@ -187,21 +182,25 @@ export async function prepare(run: Run, scope: 'all' | 'missing' = 'all'): Promi
     try {
       const live = await client.get<KubeObject>(where, name).catch(nullIfMissing);
       const exists = live !== null;
+      if (exists && isShared && object.kind === 'Secret')
+        await completeSecret(context, { target: where, object }, live);
       if (exists && (isShared || target.replacesNothing)) continue;
       if (scope === 'missing' && (exists || affectsPods(target, object))) continue;
-      const wanted = test ? object : withoutLaterKeys(object, live, target.replayed);
       // A swap keeps the previous objects with the old volumes. An undo replaces only what the failed restore wrote.
       if (exists && !test && !run.swaps && run.undoes === undefined)
-        await keepPrevious(context, target, journal.state.token, { target: where, object: wanted }, live);
+        await keepPrevious(context, target, journal.state.token, { target: where, object }, live);
       // `marked` annotates an object as created by this restore, and a rollback deletes only such objects. Outside a
       // test, an existing object is left unmarked so that it survives a rollback.
-      const applied = exists && !test ? wanted : marked(run, object);
+      const applied = exists && !test ? object : marked(run, object);
       await client.patch(where, name, 'apply', applied, undefined, { fieldManager: FIELD_MANAGER, force: true });
     } catch (error) {
       const text = `${object.kind} ${name} was rejected: ${(error as Error).message}`;
       // The user may lack the right to create RBAC objects. Only warn, because an administrator may already have
       // granted the permissions that the workload needs. If a role was refused, its binding is refused as NotFound.
-      if (isShared && (isStatus(error, 'Forbidden') || (object.roleRef !== undefined && isMissing(error)))) warn(text);
+      const isDenied = isStatus(error, 'Forbidden') || (object.roleRef !== undefined && isMissing(error));
+      const isOptional = isShared && !['Secret', 'NetworkPolicy'].includes(object.kind ?? '');
+      if (isDenied && isOptional)
+        warn('next-step', `${text}. If the workload needs it, ask an administrator to create it`);
       else throw new OperationError(text);
     }
   }

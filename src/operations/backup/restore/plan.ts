@@ -21,7 +21,7 @@ import { warnOfDeniedDns } from './dns.ts';
 import { type BackupChoice, doubtsAbout, type FoundBackup, findBackup } from './find.ts';
 import { canSwap, checkInPlace, withReplacedFields } from './in-place.ts';
 import { accessFor } from './load-volumes.ts';
-import { checkPlace, checkSecrets } from './place.ts';
+import { checkPlace } from './place.ts';
 import { checkRoom, checkRoomToOverwrite } from './room.ts';
 import type { Query, Run } from './run.ts';
 import { checkDependents, checkOtherServers, checkReplicaData, warnOfSideEffects } from './side-effects.ts';
@@ -70,6 +70,8 @@ export interface Request extends FoundBackup {
    * of all parts. `isFirst` marks the part that creates a restore test's temporary namespace.
    */
   readonly part?: { readonly peers: readonly KubeObject[]; readonly isFirst: boolean } & Pick<Run, 'cluster'>;
+  /** The Secrets that the parts before this one provide. */
+  readonly earlierSecrets?: readonly KubeObject[];
   readonly namespace: string;
   readonly test: boolean;
   readonly startedAt: string;
@@ -170,7 +172,6 @@ async function startOf(
   await (target.inPlace
     ? checkInPlace(context, target, backup, swaps, isLeftOver)
     : checkPlace(context, target, isLeftOver));
-  await checkSecrets(context, target);
   if (!target.test) await warnOfDeniedDns(context, target);
   if (target.inPlace && !accepts(options, 'replica-data') && undoes === undefined)
     await checkReplicaData(context, target);
@@ -238,6 +239,7 @@ export async function planOf(context: Context, request: Request): Promise<Plan> 
     test,
     replayed: last && { from: backup.status.holdsUntil, until: at ?? last.status.holdsUntil },
     peers: part?.peers,
+    earlierSecrets: request.earlierSecrets,
     isLaterPart: part?.isFirst === false,
   };
   const target = await targetOf(context, stored, choices);
@@ -285,7 +287,6 @@ export async function planOf(context: Context, request: Request): Promise<Plan> 
     context,
     stored,
     pieces,
-    secretVersions: [base, ...pieces].flatMap(({ manifests }) => manifests.filter(({ kind }) => kind === 'Secret')),
     at,
     // A swap fills new volumes while the old member is still running, so it cannot load the data in the member's own
     // pod.

@@ -17,6 +17,7 @@ import { sourceBytesOf } from '../format.ts';
 import { isPartner } from '../joint.ts';
 import { Records } from '../records.ts';
 import { whileReading } from '../retention/markers.ts';
+import { isSecret } from '../secret-outlines.ts';
 import { CorruptBackup } from '../stored.ts';
 import { presentOf } from '../stores/store.ts';
 import { wayAround } from './checksums.ts';
@@ -46,7 +47,10 @@ const stagesFor = (plans: readonly Plan[]) => stagesOf(plans.map(({ run }) => ru
 
 async function plansOf(context: Context, request: Request): Promise<readonly Plan[]> {
   const plans: Plan[] = [];
-  for (const part of await partsOf(context, request)) plans.push(await planOf(context, part));
+  for (const part of await partsOf(context, request)) {
+    const earlierSecrets = plans.flatMap(({ run }) => run.target.objects.filter(isSecret));
+    plans.push(await planOf(context, { ...part, earlierSecrets }));
+  }
   return plans;
 }
 

@@ -24,8 +24,6 @@ export interface Run extends Pick<Recorded, 'adaptPod'> {
   readonly stored: StoredBackup;
   /** The log pieces that are replayed on top of the backup. */
   readonly pieces: readonly StoredBackup[];
-  /** The Secrets of the backup and of each of those pieces, in that order. */
-  readonly secretVersions?: readonly KubeObject[];
   readonly at: string | undefined;
   readonly target: Target;
   /**

@@ -2,13 +2,12 @@
 
 import { deepEqual } from '../../../base/json.ts';
 import { type Context, OperationError } from '../../base/context.ts';
-import { listed, namesOf } from '../../base/text.ts';
+import { listed } from '../../base/text.ts';
 import { flagFor } from '../../custody/risks.ts';
 import { examineReplicas } from '../../custody/swap/replica-data.ts';
 import { checkReplicaSets } from '../../custody/swap/replica-sets.ts';
 import { checkServicesFollow } from '../../custody/swap/services.ts';
 import { nameOf } from '../../workload/objects.ts';
-import { warnOfNewerSecrets } from '../../workload/passwords.ts';
 import type { Backup } from '../format.ts';
 import { manifestOf } from '../manifests.ts';
 import { OTHER_SERVER } from '../proof/other-servers.ts';
@@ -56,16 +55,10 @@ export async function warnOfSideEffects(context: Context, target: Target, backup
   const changed = await changedObjects(context, target);
   const names = changed.map((each) => `${each.kind} ${nameOf(each)}`);
   const { replayed } = target;
-  const effect = replayed
-    ? `. Secret keys that were set between the backup and ${replayed.until} keep their values`
-    : '. That undoes any password change since the backup';
-  const passwords = changed.some(({ kind }) => kind === 'Secret') ? effect : '';
-  if (names.length > 0) context.warn(`the backup's versions replace ${listed(names, 8)}${passwords}`);
+  if (names.length > 0) context.note(`the backup's versions replace ${listed(names, 8)}`);
   const { template } = manifestOf(set).spec;
   if (replayed && source === replaced && !deepEqual(template.spec, target.set.spec.template.spec))
     context.warn(
       `${replaced} gets the backup's pod template, although its data is replayed to ${replayed.until}. Apply later changes to the template again`,
     );
-  const restored = namesOf(target.objects.filter(({ kind }) => kind === 'Secret'));
-  await warnOfNewerSecrets(context, set, replayed?.until ?? backup.status.holdsUntil, restored);
 }

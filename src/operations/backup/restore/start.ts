@@ -18,7 +18,7 @@ import { containerFor } from '../../members/index.ts';
 import { setOf } from '../../workload/cluster-access.ts';
 import { findLeader } from '../../workload/leader.ts';
 import { typed } from '../../workload/objects.ts';
-import { warnOfRejectedPasswords } from '../../workload/passwords.ts';
+import { ensureLogins } from '../../workload/passwords.ts';
 import { claimIn } from '../../workload/pods/claims.ts';
 import { HelperLost } from '../../workload/pods/lost.ts';
 import { STALL_MS, watchingHelpers } from '../../workload/pods/stall-watch.ts';
@@ -27,9 +27,9 @@ import { type Member, memberOf } from '../../workload/transfer/member.ts';
 import { firstMember, isDeployment, podsOfDeployment, resourceOf } from '../../workload/workload.ts';
 import { isPartner } from '../joint.ts';
 import { joinReplicaSet, joinStatefulSet, releaseLoader } from './adopt.ts';
+import { earlierPasswords } from './adopt-password.ts';
 import { restoreAccess } from './driver.ts';
 import { locationsOf, membersOf, stopLoaders } from './load.ts';
-import { matchPasswords } from './match-passwords.ts';
 import { applyPolicy } from './place.ts';
 import { recordRestored } from './record.ts';
 import { releaseFields } from './release-fields.ts';
@@ -195,7 +195,6 @@ export async function startMember(run: DatabaseRun): Promise<void> {
   await journal.save({ phase: 'committed' });
   if (storage.loadsInMember && !isDeployment(set)) await joinStatefulSet(run);
   if (storage.loadsInMember) await releaseLoader(run);
-  if (!commands.assembly && membersOf(run).length === 1) await matchPasswords(run, () => currentMember(run));
   run.found.member = await currentMember(run);
   if (isPartner(run.stored.backup)) return;
   if (commands.assembly) await restoreCluster(run, commands.assembly);
@@ -238,7 +237,7 @@ export async function startOthers(run: Run): Promise<void> {
   if (target.inPlace) await recordRestored(run);
   if (!target.test) await endInheritedLosses(context, { namespace, workload: live });
   warnOfBlockedCommits(run, replicas);
-  if (replicas > 0) await warnOfRejectedPasswords(context, workload);
+  if (replicas > 0) await ensureLogins(context, workload, earlierPasswords(run));
   // A user may have scaled the StatefulSet since an earlier run of this restore, so scale up only if the replica count
   // is still 1.
   if (replicas > 1 && live.spec.replicas === 1) await client.patch(sets, name, 'merge', { spec: { replicas } });

@@ -3,6 +3,7 @@ import { counted, listed, namesOf, plural } from '../../base/text.ts';
 import { QUIET } from '../../databases/background-work.ts';
 import { referenceTo } from '../../workload/workload.ts';
 import { isPartner } from '../joint.ts';
+import { isSecret } from '../secret-outlines.ts';
 import { checkMembers, checkNotSplit } from './check-members.ts';
 import { checkFiles, checkServer } from './checks.ts';
 import { checkChecksums, verifiesWhileLoading } from './checksums.ts';
@@ -78,9 +79,9 @@ function databaseSteps(target: DatabaseTarget, { stored, pieces, at, verify }: P
       commands.recover,
       judging('recover', `recover the database${at !== undefined && pieces.length > 0 ? ` to ${at}` : ''}`, recover),
     ),
-    ...when(target.inPlace && commands.adoptPassword, {
+    ...when(commands.adoptPassword && target.objects.some(isSecret), {
       name: 'password',
-      description: "give the data the administrator's present password, if its Secret is newer",
+      description: 'give the data the passwords that the Secrets have',
       run: on(target, updatePassword),
     }),
     ...when(target.test && QUIET.get(target.profile.name)?.command, {

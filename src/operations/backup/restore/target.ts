@@ -16,6 +16,7 @@ import { profileOf } from '../../databases/profile.ts';
 import { type DataProfile, PROFILES, profilesIn } from '../../members/index.ts';
 import { uidsOf } from '../../workload/claims.ts';
 import { isLeaderRecord } from '../../workload/leader-records.ts';
+import { nameOf } from '../../workload/objects.ts';
 import { disowned, movedTo } from '../../workload/owners.ts';
 import { selectorsIn } from '../../workload/pods/labels.ts';
 import { isWorkload } from '../../workload/workload.ts';
@@ -25,15 +26,16 @@ import { type FieldManagers, recordedManagers, withoutManagers } from '../field-
 import type { Backup } from '../format.ts';
 import { isMetadataStore, policyOf } from '../joint.ts';
 import { withoutSchedules } from '../saved-schedules.ts';
+import { hasValues, isSecret } from '../secret-outlines.ts';
 import { linesOf } from '../settings.ts';
 import type { StoredBackup } from '../stored.ts';
+import { secretsFor, withSourceValues } from './access/secrets.ts';
 import { type ChosenVolumes, chooseVolumes } from './choose-volumes.ts';
 import { labelledAsCopy } from './copy-label.ts';
 import { withSourceUnreachable } from './fence/names.ts';
 import { isFence, withSourceBlocked } from './fence/policy.ts';
 import { readSource } from './fence/source.ts';
 import { databaseOnly, ISOLATION, isolationPolicies, needsApi, unshared, withoutBystanders } from './isolation.ts';
-import type { Period } from './later-keys.ts';
 import { linksToSource } from './peers.ts';
 import { withoutPublicAddresses } from './public-addresses.ts';
 import { renamed } from './rename.ts';
@@ -59,8 +61,16 @@ export interface TargetOptions {
   readonly sizes?: Sizes | undefined;
   /** Replaces the workload, and gives its claims new volumes. The old ones are kept until they are released. */
   readonly inPlace?: boolean | undefined;
+  /** Goes back to the backup's Secrets, and so to the passwords and tokens of its time. */
+  readonly oldSecrets?: boolean | undefined;
   /** If false, a restore test of a volume backup starts no member. */
   readonly start?: boolean | undefined;
+}
+
+/** The period that a replayed log covers, in RFC 3339. */
+interface Period {
+  readonly from: string;
+  readonly until: string;
 }
 
 interface Choices extends TargetOptions {
@@ -72,6 +82,8 @@ interface Choices extends TargetOptions {
   readonly isLaterPart?: boolean;
   /** When restoring one part of an application, this holds the objects of all parts. */
   readonly peers?: readonly KubeObject[] | undefined;
+  /** The Secrets that the parts before this one provide. */
+  readonly earlierSecrets?: readonly KubeObject[] | undefined;
 }
 
 /** What a restore creates, and where. */
@@ -92,6 +104,10 @@ export interface Target extends ChosenVolumes {
   /** All objects except the StatefulSet and the claims, without a namespace. */
   readonly objects: readonly KubeObject[];
   readonly peers: readonly KubeObject[];
+  /** The Secrets that the target has, and that stay as they are. */
+  readonly keptSecrets: readonly string[];
+  /** The Secrets that overwrite any of the same name. */
+  readonly replacedSecrets: readonly string[];
   /** Where the objects differ from those in the backup. */
   readonly changed: readonly string[];
   readonly storage: Storage;
@@ -200,9 +216,16 @@ export async function targetOf(
   stored: Pick<StoredBackup, 'address' | 'backup' | 'manifests'>,
   choices: Choices,
 ): Promise<Target> {
-  const { namespace, test, replayed, sourceIsGone, storageClass, sizes = {}, inPlace = false, peers = [] } = choices;
-  const { backup, manifests, address } = stored;
+  const { namespace, test, replayed, sourceIsGone, storageClass, sizes = {}, inPlace = false } = choices;
+  const { backup, address } = stored;
   const { metadata, spec, status } = backup;
+  const { oldSecrets = false, earlierSecrets: earlier = [] } = choices;
+  const isRenamed = (choices.name ?? spec.statefulSet) !== spec.statefulSet;
+  const place = { namespace, test, inPlace, isRenamed, oldSecrets };
+  if (oldSecrets && ![...stored.manifests, ...(choices.peers ?? [])].some(hasValues))
+    throw new OperationError(`${address} has no values of Secrets. Nothing was changed. Omit --old-secrets`);
+  const manifests = await withSourceValues(context, backup, stored.manifests, place);
+  const peers = choices.peers ?? [];
   if (!manifests.some(isWorkload))
     throw new OperationError(`${address}: its manifests contain no StatefulSet or Deployment`);
   let saved = resized(manifests.map(withoutClaimMetadata).map(withoutSchedules).map(withoutManagers), sizes);
@@ -225,12 +248,15 @@ export async function targetOf(
   const replacesSource = inPlace && (await isAtSource(context, backup, namespace));
   const move = { from: metadata.namespace, to: namespace, profile, test, peers };
   const apart = replacesSource ? { objects: saved, changed: [], shares: [] } : setApart(named.objects, move);
-  const isRenamed = (choices.name ?? spec.statefulSet) !== spec.statefulSet;
   const isMoved = namespace !== metadata.namespace || isRenamed;
   const isCopy = isMoved && !test && !sourceIsGone;
-  const { objects, changed } = isCopy ? withoutPublicAddresses(apart.objects) : { ...apart, changed: [] };
-  const found = objects.find(isWorkload)!;
+  const { objects: own, changed } = isCopy ? withoutPublicAddresses(apart.objects) : { ...apart, changed: [] };
+  const found = own.find(isWorkload)!;
   const placed = { ...found, metadata: { ...found.metadata, namespace } } as unknown as StatefulSet;
+  const login = policySpec(policyOf({ ...backup, spec: { ...spec, statefulSet: nameOf(found) } }, own)).connection;
+  const restored = { set: placed, profile: profile && { ...profile, connection: login }, commands };
+  const { secrets, kept, replacing } = await secretsFor(context, restored, { own, peers, earlier }, place);
+  const objects = [...secrets, ...own.filter((each) => !isSecret(each))];
   const original = peers.length > 0 ? peers : manifests;
   const source = isMoved && !sourceIsGone ? await readSource(context, metadata.namespace, original) : undefined;
   const fenced = isMoved ? withSourceUnreachable(placed, objects, metadata.namespace, source) : placed;
@@ -251,7 +277,8 @@ export async function targetOf(
     throw new OperationError('--no-start applies only to a test of a backup of volumes');
   const { namesPeers } = (isMetadataStore(backup) ? backupMethodOf(profile) : commands) ?? {};
   // Look for settings that would connect the copy to its source. A restore test is isolated in isolate.ts instead.
-  const strays = isCopy ? await linksToSource(context, placed, objects, namesPeers, { ...move, isRenamed }) : [];
+  const written = objects.filter((each) => !isSecret(each) || !kept.includes(nameOf(each)));
+  const strays = isCopy ? await linksToSource(context, placed, written, namesPeers, { ...move, isRenamed }) : [];
   const shares = staysStopped === undefined ? [...apart.shares, ...strays, ...(hasPeers ? [peerAddresses] : [])] : [];
   if (shares.length > 0 && !sourceIsGone)
     throw new OperationError(
@@ -317,14 +344,16 @@ export async function targetOf(
     namespace,
     test,
     inPlace,
-    profile,
+    profile: restored.profile,
     commands,
     replacesNothing: isMoved && !test && !inPlace,
     changed: [...apart.changed, ...changed],
+    keptSecrets: kept,
+    replacedSecrets: replacing,
     storage,
     replayed,
     fieldManagers,
-    peers,
+    peers: [...peers.filter((each) => !isSecret(each)), ...earlier],
     staysStopped,
     needsIsolation: test && staysStopped === undefined && !sourceIsGone,
     objects: isRenamed ? labelledAsCopy(rest, choices.name!) : rest,

@@ -4,6 +4,7 @@
 import { hasHalved } from '../../base/fact.ts';
 import { databaseOf } from '../../databases/log/span.ts';
 import { type Backup, type Contents, type SavedVolume, sourceBytesOf } from '../format.ts';
+import { NEEDS_KEY } from '../secret-outlines.ts';
 
 /** Why a backup does not replace an older one. */
 export interface Change {
@@ -134,8 +135,10 @@ const consistencyChange = (newer: Backup, older: Backup): Change | undefined =>
 /** The name of the single inventory entry that stands for all of an application's unused Secrets. */
 export const OTHER_SECRETS = 'other Secrets';
 
-function secretsChange(newer: Backup, { status: { inventory } }: Backup): Change | undefined {
-  const lost = newer.status.inventory?.notSaved.find(({ name }) =>
+function secretsChange(newer: Backup, { spec, status: { inventory } }: Backup): Change | undefined {
+  // An earlier release saved the values in the clear, which is no reason to keep its backup.
+  const omitted = newer.status.inventory?.notSaved.filter(({ reason }) => reason !== NEEDS_KEY || spec.encryption);
+  const lost = omitted?.find(({ name }) =>
     name === OTHER_SECRETS
       ? !inventory?.notSaved.some((each) => each.name === name)
       : name.startsWith('Secret ') && inventory?.saved.includes(name),

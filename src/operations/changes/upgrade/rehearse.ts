@@ -2,9 +2,7 @@
 // image loads the backup, and the new image then starts on the loaded data.
 
 import { NAMESPACES, SECRETS, STATEFUL_SETS } from '../../../client/resources.ts';
-import type { KubeObject } from '../../../schema/object.ts';
 import { backup } from '../../backup/backup.ts';
-import { manifestsFor } from '../../backup/manifests.ts';
 import { Execution } from '../../backup/restore/execution.ts';
 import { LOG_NOT_REPLAYED, type Plan, planOf, requestOf } from '../../backup/restore/plan.ts';
 import type { RestoreResult } from '../../backup/restore/result.ts';
@@ -21,7 +19,7 @@ import { findLeader } from '../../workload/leader.ts';
 import { typed } from '../../workload/objects.ts';
 import { permissions } from '../../workload/permissions.ts';
 import type { Member } from '../../workload/transfer/member.ts';
-import { resourceOf, type WorkloadKind } from '../../workload/workload.ts';
+import type { WorkloadKind } from '../../workload/workload.ts';
 import type { Run, Step, Work } from '../change.ts';
 import type { View } from '../gate/view.ts';
 import { finalize } from './finalize.ts';
@@ -57,16 +55,6 @@ async function finalizeCopy({ context, target }: Restore, series: string | undef
   await finalize(context, [set], profile, series);
 }
 
-/** Reads the workload's Secrets from the cluster for the rehearsal copy, so that the backup need not contain them. */
-async function secretsOf(
-  { context: { client }, options: { namespace, name } }: Run,
-  { kind }: Safeguards,
-): Promise<readonly KubeObject[]> {
-  const set = await client.get<KubeObject>({ ...resourceOf({ kind }), namespace }, name);
-  const { manifests } = await manifestsFor(client, { set, pods: [], profile: '', withSecrets: true });
-  return manifests.filter(({ kind }) => kind === 'Secret');
-}
-
 /** Plans a restore test of the backup that this change has taken. */
 export async function planTest(run: Run, options: Safeguards): Promise<Plan> {
   const warn = (text: string): void => {
@@ -77,8 +65,7 @@ export async function planTest(run: Run, options: Safeguards): Promise<Plan> {
   const address = run.journal.state.backup!;
   const saved = typeof store === 'object' ? { store, name: address.replace(/.*[/:\\]/, '') } : address;
   const request = await requestOf(context, { backup: saved, test: true, keyFile, moverImage, pendingTimeoutMs });
-  const manifests = [...(await secretsOf(run, options)), ...request.stored.manifests];
-  return planOf(context, { ...request, stored: { ...request.stored, manifests } });
+  return planOf(context, request);
 }
 
 export async function runTest(plan: Plan): Promise<RestoreResult> {

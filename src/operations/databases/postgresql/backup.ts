@@ -1,10 +1,12 @@
 import type { BackupProfile } from '../backup-profile.ts';
 import { assign, ROWS, shell } from '../shell/script.ts';
+import adoptPassword from './adopt-password.sh?raw' with { type: 'text' };
 import amcheck from './amcheck.sh?raw' with { type: 'text' };
 import amcheckSql from './amcheck.sql?raw' with { type: 'text' };
 import copy from './copy.sh?raw' with { type: 'text' };
 import count from './count.sh?raw' with { type: 'text' };
 import countSql from './count.sql?raw' with { type: 'text' };
+import detach from './detach.sh?raw' with { type: 'text' };
 import digestSql from './digest.sql?raw' with { type: 'text' };
 import durableWrite from './durable-write.sh?raw' with { type: 'text' };
 import holdSql from './hold.sql?raw' with { type: 'text' };
@@ -26,6 +28,7 @@ import save from './save.sh?raw' with { type: 'text' };
 import saveSql from './save.sql?raw' with { type: 'text' };
 import saveWal from './save-wal.sh?raw' with { type: 'text' };
 import schemasSql from './schemas.sql?raw' with { type: 'text' };
+import singleUser from './single-user.sh?raw' with { type: 'text' };
 import source from './source.sh?raw' with { type: 'text' };
 import startSql from './start-backup.sql?raw' with { type: 'text' };
 import stopSql from './stop-backup.sql?raw' with { type: 'text' };
@@ -78,6 +81,8 @@ const recovery = (action: 'promote' | 'shutdown'): readonly string[] =>
       assign('ACTION', action),
       assign('RECOVER_SQL', recoverSql),
       recoveryTarget,
+      detach,
+      singleUser,
       recover,
       assign('REPMGR_SQL', repmgrSql),
       repmgr,
@@ -86,6 +91,12 @@ const recovery = (action: 'promote' | 'shutdown'): readonly string[] =>
     '{at}',
     '{settings}',
   );
+
+const login = (password: string, user: string, defaultUser: string) => ({
+  passwords: [password],
+  users: [user],
+  defaultUser,
+});
 
 /** Physical backups of PostgreSQL, with or without Patroni. */
 export const postgresqlBackup: BackupProfile = {
@@ -116,6 +127,18 @@ export const postgresqlBackup: BackupProfile = {
   ),
   load: onFiles([load]),
   recover: recovery('promote'),
+  adoptPassword: onFiles([programs, CONVENTIONS, singleUser, adoptPassword], '', '', '{settings}'),
+  accounts: [
+    login('PATRONI_SUPERUSER_PASSWORD', 'PATRONI_SUPERUSER_USERNAME', 'postgres'),
+    login('PATRONI_REPLICATION_PASSWORD', 'PATRONI_REPLICATION_USERNAME', 'replicator'),
+    login('PATRONI_REWIND_PASSWORD', 'PATRONI_REWIND_USERNAME', 'rewind_user'),
+    login('PGPASSWORD_SUPERUSER', 'PGUSER_SUPERUSER', 'postgres'),
+    login('PGPASSWORD_STANDBY', 'PGUSER_STANDBY', 'standby'),
+    login('PGPASSWORD_ADMIN', 'PGUSER_ADMIN', 'admin'),
+    login('POSTGRES_REPLICATION_PASSWORD', 'POSTGRES_REPLICATION_USER', 'repl_user'),
+    login('POSTGRESQL_REPLICATION_PASSWORD', 'POSTGRESQL_REPLICATION_USER', 'repl_user'),
+    login('REPMGR_PASSWORD', 'REPMGR_USERNAME', 'repmgr'),
+  ],
   read: inServer(['pg_dumpall -w']),
   checks: [
     { name: 'pg_verifybackup', stage: 'files', command: onFiles([programs, verifyFiles]) },

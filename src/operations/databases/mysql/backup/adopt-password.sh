@@ -25,7 +25,6 @@ said=$(log_in) || case $said in *'ERROR 1045'* | *'ERROR 1698'*)
   change=$(printf '%s\n' "SET NAMES utf8mb4; SET group_concat_max_len = 65536, @password = $(quoted "$password");
     SELECT CONCAT('ALTER USER ', GROUP_CONCAT($clauses AND user = $(quoted "$name")" | sql --raw 2>/dev/null) ||
     { echo 'the password is rejected, and the accounts could not be read' >&2; exit 1; } ;;
-  *) echo perdure-untried >&2 ;;
 esac
 case $change in ALTER*) change="SET NAMES utf8mb4; SET sql_log_bin = $is_logged; $change;" ;; *) change='' ;; esac
 # An error message could quote the statement, and with it the password.
@@ -33,6 +32,5 @@ printf '%s\n' "$change SET sql_log_bin = 0; DROP USER $account@localhost;" | sql
   { sed -n 's/ near .*//; /^ERROR/p' "$work/error" >&2; exit 1; }
 if [ -n "$change" ]; then
   said=$(log_in) || { echo "the password is still rejected: $said" >&2; exit 1; }
-  echo perdure-adopted >&2
 fi
 stop

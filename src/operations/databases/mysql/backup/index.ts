@@ -1,5 +1,6 @@
 import type { BackupProfile } from '../../backup-profile.ts';
 import { assign, ROWS, shell, WATCHDOG } from '../../shell/script.ts';
+import { mysqlAccounts } from '../accounts/index.ts';
 import type { Flavor } from '../client.ts';
 import adoptPassword from './adopt-password.sh?raw' with { type: 'text' };
 import checkTables from './check-tables.sh?raw' with { type: 'text' };
@@ -34,6 +35,10 @@ export function dumpBackup(flavor: Flavor): BackupProfile {
     count: inServer(flavor, [count], '{state}', '{checksums}'),
     load: onFiles(flavor, 'load', load),
     adoptPassword: onFiles(flavor, 'password', 'is_logged=1', adoptPassword),
+    accounts: [
+      ...mysqlAccounts.conventions,
+      { passwords: ['MARIADB_GALERA_MARIABACKUP_PASSWORD'], users: ['MARIADB_GALERA_MARIABACKUP_USER'] },
+    ],
     read: inServer(flavor, [...prelude, save]),
     checks: [
       { name: 'table-checksums', stage: 'files', command: shell([ROWS, checkValues]) },

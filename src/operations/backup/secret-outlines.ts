@@ -1,0 +1,62 @@
+// A Secret's values reach a store only in encrypted form. Otherwise the backup has its outline: the Secret without its
+// values. In a store, outlines are an annotation of another manifest, so that `kubectl apply` creates no empty Secret.
+import type { KubeObject } from '../../schema/object.ts';
+import { isWorkload } from '../workload/workload.ts';
+
+const OUTLINE = 'perdure.dev/secret-outline';
+const OUTLINES = 'perdure.dev/omitted-secrets';
+/** Other annotations may repeat the values, as kubectl's last applied configuration does. */
+const SAFE_ANNOTATION = /^meta\.helm\.sh\//;
+
+export const NOT_ASKED = 'Secrets are saved only with --with-secrets';
+export const NEEDS_KEY = 'values are saved only in an encrypted backup. Pass --key-file';
+
+export interface Outline {
+  readonly keys: readonly string[];
+  /** The backup was taken with `--with-secrets`, so the Secret is meant to go wherever the data goes. */
+  readonly wasAsked: boolean;
+}
+
+export const isSecret = ({ kind }: KubeObject): boolean => kind === 'Secret';
+
+export const outlineIn = ({ metadata }: KubeObject): Outline | undefined =>
+  JSON.parse(metadata.annotations?.[OUTLINE] ?? 'null') ?? undefined;
+
+export const hasValues = (object: KubeObject): boolean => isSecret(object) && !outlineIn(object);
+
+export function outlineOf(secret: KubeObject, wasAsked: boolean): KubeObject {
+  if (!hasValues(secret)) return secret;
+  const { name, labels, annotations = {} } = secret.metadata;
+  const outline: Outline = { keys: Object.keys({ ...secret.data, ...secret.stringData }), wasAsked };
+  const safe = Object.entries(annotations).filter(([key]) => SAFE_ANNOTATION.test(key));
+  const metadata = { name, labels, annotations: { ...Object.fromEntries(safe), [OUTLINE]: JSON.stringify(outline) } };
+  return { apiVersion: 'v1', kind: 'Secret', metadata, type: secret.type } as KubeObject;
+}
+
+function without(annotation: string, object: KubeObject): KubeObject {
+  const { annotations: { [annotation]: value, ...annotations } = {}, ...metadata } = object.metadata;
+  if (value === undefined) return object;
+  return { ...object, metadata: { ...metadata, ...(Object.keys(annotations).length > 0 && { annotations }) } };
+}
+
+export const withoutOutline = (secret: KubeObject): KubeObject => without(OUTLINE, secret);
+
+/** The manifests as a store may have them. Every backup and log piece passes through here. */
+export function storedForm(manifests: readonly KubeObject[], isEncrypted: boolean): readonly KubeObject[] {
+  const safe = isEncrypted ? manifests : manifests.map((each) => outlineOf(each, true));
+  const outlines = safe.filter((each) => outlineIn(each));
+  if (outlines.length === 0) return safe;
+  const rest = safe.filter((each) => !outlines.includes(each));
+  const holder = rest.find(isWorkload) ?? rest[0];
+  const annotations = { ...holder?.metadata.annotations, [OUTLINES]: JSON.stringify(outlines) };
+  return rest.map((each) => (each === holder ? { ...each, metadata: { ...each.metadata, annotations } } : each));
+}
+
+/** The reverse of `storedForm`. A Secret that the user has added to the manifests takes the place of its outline. */
+export function withOutlines(documents: readonly KubeObject[]): readonly KubeObject[] {
+  const added = documents.filter(isSecret).map(({ metadata }) => metadata.name);
+  return documents.flatMap((each) => {
+    const outlines: readonly KubeObject[] = JSON.parse(each.metadata.annotations?.[OUTLINES] ?? '[]');
+    return [...outlines.filter(({ metadata }) => !added.includes(metadata.name)), without(OUTLINES, each)];
+  });
+}

@@ -1,0 +1,15 @@
+# shellcheck shell=sh disable=SC2154
+# Gives a role of the recovered files the password from stdin. The role keeps its hash algorithm, which pg_hba.conf and
+# clients depend on. Before PostgreSQL 13 the files are not recovered yet, so the running member gets the password.
+IFS= read -r name
+IFS= read -r password
+[ "${major%%.*}" -ge 13 ] || exit 0
+text() { printf "convert_from(decode('%s', 'hex'), 'SQL_ASCII')" "$(printf %s "$1" | od -An -v -tx1 | tr -d ' \n')"; }
+said=$(printf '%s\n' "do \$\$ declare account record; begin
+  for account in select rolname, rolpassword from pg_authid where rolname = $(text "$name") and rolpassword is not null loop
+    perform set_config('password_encryption', case when account.rolpassword like 'md5%' then 'md5' else 'scram-sha-256' end, true);
+    execute format('alter role %I password %L', account.rolname, $(text "$password"));
+  end loop;
+end \$\$;" | $as postgres --single -j "$@" -c exit_on_error=on -c synchronous_commit=local -c default_transaction_read_only=off \
+  -c log_error_verbosity=terse -c log_min_error_statement=panic template1 2>&1) ||
+  { printf '%s\n' "$said" | grep -E 'FATAL|PANIC|^postgres:' >&2; exit 1; }
