@@ -49,6 +49,10 @@ rules:
   - apiGroups: [storage.k8s.io, scheduling.k8s.io, rbac.authorization.k8s.io]
     resources: [storageclasses, priorityclasses, clusterroles]
     verbs: [get]
+  # To find a class that does not retain the volumes of a test.
+  - apiGroups: [storage.k8s.io]
+    resources: [storageclasses]
+    verbs: [list]
   - apiGroups: [perdure.dev]
     resources: [dataprofiles]
     verbs: [list]

@@ -3,6 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { type Command, Option } from 'commander';
 import { parseGoDuration } from '../base/time.ts';
 import type { RunReport } from '../operations/base/backup-schedule.ts';
+import { foundHarms } from './harms.ts';
 import { UserError } from './output.ts';
 
 /**
@@ -73,9 +74,13 @@ export const withSharedOptions = (command: Command): Command =>
     .option('--context <context>', 'the kubeconfig context to use')
     .option('--kubeconfig <file>', 'the kubeconfig to use; default: $KUBECONFIG, then the local cluster');
 
+/** A termination message holds 4096 bytes, and a report's windows and retention warning take most of them. */
+const MAX_HARM_LENGTH = 600;
+
 export async function reporting({ reportFile }: SharedOptions, work: () => Promise<RunReport>): Promise<void> {
   const write = (report: RunReport): void => {
-    if (reportFile !== undefined) writeFileSync(reportFile, JSON.stringify(report));
+    const harm = report.error === undefined && foundHarms().join('; ').slice(0, MAX_HARM_LENGTH);
+    if (reportFile !== undefined) writeFileSync(reportFile, JSON.stringify({ ...report, ...(harm && { harm }) }));
   };
   write(
     await work().catch((error: Error) => {

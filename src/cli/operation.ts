@@ -4,14 +4,13 @@ import type { OperationContext } from '../operations/base/context.ts';
 import { shellQuote } from '../operations/base/text.ts';
 import { isHarm } from '../operations/base/warning.ts';
 import { isDataDirNamed } from './common.ts';
+import { recordHarm } from './harms.ts';
 import { withHeartbeat } from './heartbeat.ts';
 import { printable, UserError } from './output.ts';
 import { ProgressDisplay } from './progress-display.ts';
 import { type ReachOptions, reach } from './reach.ts';
 
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
-/** The exit status of a command that has finished, but has found a harm. */
-const HARMED = 2;
 
 /** Connects to the cluster selected by `options`, and runs an operation there while showing its progress. */
 export async function operate<T>(
@@ -49,7 +48,7 @@ export async function withProgress<T>(
   };
   for (const signal of SIGNALS) process.on(signal, cancel);
   const onProgress = withHeartbeat((progress) => {
-    if (progress.kind === 'warning' && isHarm(progress.category)) process.exitCode ||= HARMED;
+    if (progress.kind === 'warning' && isHarm(progress.category)) recordHarm(progress.message);
     display.show(progress);
   });
   try {

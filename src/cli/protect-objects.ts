@@ -21,8 +21,10 @@ function scheduleLines(spec: ScheduleSpec): readonly string[] {
     : store.startsWith('restic:')
       ? 'encrypted by restic'
       : 'not encrypted by Perdure';
+  const isEncrypted = encryptionKey !== undefined || store.startsWith('restic:');
+  const secrets = isEncrypted ? "; includes the pods' Secrets" : "; leaves out the values of the pods' Secrets";
   return [
-    `store      ${storeClaim === undefined ? store : `pvc:${storeClaim}`}; ${encryption}${backup.withSecrets ? "; includes the pods' Secrets" : ''}`,
+    `store      ${storeClaim === undefined ? store : `pvc:${storeClaim}`}; ${encryption}${backup.withSecrets ? secrets : ''}`,
     `times      ${times.join(', ')} (${timeZone})`,
     `retention  ${retentionText(retention)}`,
   ];
@@ -33,6 +35,7 @@ function linesOf({ kind, metadata, spec }: KubeObject, namespace: string): reado
   const title = `${kind} ${metadata.name}${place}`;
   if (kind === 'BackupSchedule') return [title, ...scheduleLines(spec).map((line) => `  ${line}`)];
   if (kind === 'PersistentVolumeClaim') return [`${title} (${spec.resources.requests.storage})`];
+  if (kind === 'StorageClass') return [`${title}, so that tests leave no volume behind`];
   return [kind === 'Namespace' ? `${title}, for restore tests` : title];
 }
 

@@ -12,6 +12,25 @@ const grantLines = (grants: readonly string[] = []): readonly string[] =>
     grants.map((message) => ({ message })),
   );
 
+const settingLines = (settings: ProtectPlan['settings'] = []): readonly string[] =>
+  bullets(
+    'The log needs these settings, which protect makes without a restart:',
+    settings.map(({ member, name, value, undoWith }) => ({
+      message: `${member}: ${name} = ${value} (to undo: ${undoWith})`,
+    })),
+  );
+
+function keyLines(key: ProtectPlan['key']): readonly string[] {
+  if (key === undefined) return [];
+  const { file, secret, writesFile, createsSecret } = key;
+  if (!writesFile) return createsSecret ? [`protect creates Secret ${secret} with the key in ${file}.`] : [];
+  return [
+    createsSecret
+      ? `protect writes a new key to ${file}, and then creates Secret ${secret} with it.`
+      : `protect copies the key in Secret ${secret} to ${file}.`,
+  ];
+}
+
 /** The lines that summarize the result, without the manifests. */
 export const summaryLines = ({
   kind,
@@ -21,6 +40,8 @@ export const summaryLines = ({
   loggedIn,
   keep,
   grants,
+  key,
+  settings,
   unprotected,
 }: ProtectPlan): readonly string[] => [
   `${SHORT[kind]}/${name} in namespace ${namespace}: ${profile === null ? 'no profile' : `profile ${profile}`}${loggedIn.length === 0 ? '' : `, logged in to ${listed(loggedIn)}`}`,
@@ -28,6 +49,8 @@ export const summaryLines = ({
     'These exist, and stay as they are:',
     keep.map((message) => ({ message })),
   ),
+  ...keyLines(key),
+  ...settingLines(settings),
   ...grantLines(grants),
   ...bullets('Unprotected even so:', unprotected),
 ];
@@ -43,6 +66,7 @@ function creationLines({ create, namespace }: ProtectPlan, isVerbose: boolean): 
 
 export const planLines = (plan: ProtectPlan, isVerbose: boolean): readonly string[] => [
   ...creationLines(plan, isVerbose),
+  ...(plan.widen ?? []).map(({ kind, metadata }) => `${kind} ${metadata.name} gets the rules that the Jobs lack.`),
   ...(plan.addsProfile
     ? [
         `${SHORT[plan.kind]}/${plan.name} gets the annotation perdure.dev/data-profile=${plan.addsProfile}. Add it to your own manifest too.`,
@@ -73,6 +97,9 @@ export function resultLines(result: ProtectResult): readonly string[] {
     `  backup     ${backupText(backup)}`,
     ...(backup?.logSchedule
       ? [`  log        shipped and replayed; point-in-time recovery, with runs at "${backup.logSchedule}"`]
+      : []),
+    ...(result.key && !result.undone
+      ? [`  key        ${result.key.file}; keep a copy in a safe place, because a restore needs it`]
       : []),
     ...bullets('Still unprotected:', unprotected),
     ...(backup?.path === undefined || backup.state === 'failed' ? grantLines(result.grants) : []),

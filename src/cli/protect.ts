@@ -1,10 +1,10 @@
 import type { Command } from 'commander';
 import { BUCKET_FORMS } from '../operations/backup/stores/clouds.ts';
 import type { ProtectOptions } from '../operations/protect/options.ts';
-import { hasSucceeded } from '../operations/protect/verdict.ts';
+import { exitStatusOf } from '../operations/protect/verdict.ts';
 import { durationOf } from './backup-options.ts';
 import { SET, setName } from './change-options.ts';
-import { withCommon } from './common.ts';
+import { withAccept, withCommon } from './common.ts';
 import { confirmPlan } from './confirm.ts';
 import { operate, printResult } from './operation.ts';
 import { printable, UserError } from './output.ts';
@@ -24,6 +24,8 @@ const NEED_STORE = [
   'storeCa',
   'resticImage',
   'encryptionSecret',
+  'keyFile',
+  'accept',
   'schedule',
   'testSchedule',
   'logSchedule',
@@ -50,10 +52,14 @@ export function registerProtect(program: Command): void {
       '--restic-image <image>',
       "the image from which Jobs and movers get restic; default: the operator's, or restic's own",
     )
+    .option(
+      '--key-file <file>',
+      'encrypt the backups with the age key in this file; a missing file is created with a new key',
+    )
     .option('--encryption-secret <name>', 'a Secret whose entry "key" is the age key for the backups')
     .option('--schedule <cron>', 'when to back up, in UTC; default: "0 2 * * *"')
     .option('--test-schedule <cron>', 'when to test a restore; default: "0 4 * * 0"')
-    .option('--log-schedule <cron>', 'when to ship the log; default: "*/3 * * * *", if the database allows it')
+    .option('--log-schedule <cron>', 'when to ship the log; default: "*/3 * * * *"')
     .option('--no-log', 'do not ship the log; there is then no point-in-time recovery')
     .option('--gate-owned', 'also gate a StatefulSet that another operator controls')
     .option('--dry-run', 'print the plan, and change nothing; -o yaml prints only the objects, for Git')
@@ -68,6 +74,7 @@ export function registerProtect(program: Command): void {
     .option('--context <context>', 'the kubeconfig context to use')
     .option('--kubeconfig <file>', 'the kubeconfig to use; default: $KUBECONFIG, then the local cluster')
     .action(run);
+  withAccept(command);
   command.options.find(({ long }) => long === '--output')?.choices(['text', 'json', 'yaml']);
 }
 
@@ -110,5 +117,5 @@ async function run(argument: string, options: Options, command: Command): Promis
     process.stderr.write(`${text.summaryLines(result).map(printable).join('\n')}\n`);
     process.stdout.write(text.manifestText(result));
   } else printResult(options, result, result.done ? text.resultLines(result) : text.planLines(result, verbose));
-  if (result.done && !hasSucceeded(result)) process.exitCode = 1;
+  if (result.done) process.exitCode = exitStatusOf(result) || process.exitCode;
 }

@@ -1,7 +1,7 @@
 import { type Command, Option } from 'commander';
 import type { RunReport } from '../operations/base/backup-schedule.ts';
 import type { OperationContext, RecoverOptions, RestoreResult } from '../operations/index.ts';
-import { hasSucceeded } from '../operations/protect/verdict.ts';
+import { exitStatusOf } from '../operations/protect/verdict.ts';
 import { reporting, type SharedOptions, withSharedOptions } from './backup-options.ts';
 import { volumeLayoutOption, withAccept, withCommon } from './common.ts';
 import { UserError } from './output.ts';
@@ -149,7 +149,9 @@ async function restoreProtected(backup: string, options: Options, command: Comma
     ...(restored ? restoreLines(restored, isVerbose(options)) : []),
     ...resultLines(protection),
   ]);
-  if (!hasSucceeded(protection))
+  const status = exitStatusOf(protection);
+  if (status === 2) process.exitCode = status;
+  if (status === 1)
     throw new UserError(
       'the data is restored, but not known to be protected. Fix the cause, then run "perdure protect" on it.',
     );

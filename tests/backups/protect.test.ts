@@ -1,3 +1,6 @@
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import { binding, role, serviceAccount } from '../../src/operations/operator/install/rbac.ts';
@@ -8,6 +11,8 @@ import { psqlIn } from '../rig/databases/commands.ts';
 describe.skipIf(!canRun || !hasPostgres).concurrent('perdure protect', () => {
   const site = new Site();
   const reasons = ({ unprotected }) => unprotected.map(({ reason }) => reason);
+  const keys = mkdtempSync(join(tmpdir(), 'perdure-keys-'));
+  afterAll(() => rmSync(keys, { recursive: true }));
   beforeAll(() => site.start());
   afterAll(() => site.remove());
 
@@ -31,7 +36,7 @@ describe.skipIf(!canRun || !hasPostgres).concurrent('perdure protect', () => {
     const first = await site.run(...command, '--yes');
     expect(first).toMatchObject({ gatesRollouts: true, gatesDrains: true, backup: { state: 'verified' } });
     expect(first.create).toEqual(parseAllDocuments(printed.stdout).map((each) => each.toJS()));
-    expect(reasons(first)).toEqual(expect.arrayContaining(['SingleMember', 'StoreInCluster', 'NoLogShipping']));
+    expect(reasons(first)).toEqual(expect.arrayContaining(['SingleMember', 'StoreInCluster', 'LogDeclined']));
     const names = (text: string) =>
       parseAllDocuments(text).map((each) => `${each.get('kind')}/${each.getIn(['metadata', 'name'])}`);
     expect(names((await site.spawn(...command, '-o', 'yaml').done).stdout)).toEqual(names(printed.stdout));
@@ -45,20 +50,49 @@ describe.skipIf(!canRun || !hasPostgres).concurrent('perdure protect', () => {
     expect(second.backup).toMatchObject({ state: 'verified', path: expect.not.stringContaining(first.backup.path) });
   });
 
-  it('ships and replays the log, or names the setting that prevents it', async () => {
+  const withArgs = (...args: string[]) => {
     const objects = postgres('db');
-    objects.find(({ kind }) => kind === 'StatefulSet').spec.template.spec.containers[0].args = ['postgres'];
-    const kube = await site.install('logged', objects);
-    const command = ['protect', 'sts/db', '-n', 'logged', '--store=pvc:backups', '--yes'];
-    const refused = await site.spawn(...command, '--log-schedule=0 0 1 1 *', '-o', 'json').done;
-    expect([refused.code, reasons(JSON.parse(refused.stdout))]).toEqual([1, ['NoLogShipping']]);
-    expect(refused.stderr).toContain('wal_keep_size');
-    expect(await kube.ok(['get', 'backupschedules', '-o', 'name'])).toBe('');
-    await psqlIn(kube, 'db-0', "alter system set wal_keep_size = '64MB'; select pg_reload_conf()");
-    const { backup } = await site.run(...command);
+    objects.find(({ kind }) => kind === 'StatefulSet').spec.template.spec.containers[0].args = ['postgres', ...args];
+    return objects;
+  };
+
+  it('gives a stock server the log and a key, and takes its setting back if it fails', async () => {
+    const stringData = { NODE_OPTIONS: '--no-such-option' };
+    const broken = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'broken' }, stringData };
+    const kube = await site.install('logged', [broken, ...withArgs()]);
+    const kept = async () => (await psqlIn(kube, 'db-0', 'show wal_keep_size')).trim();
+    const key = ['--key-file', join(keys, 'logged.key')];
+    const command = ['protect', 'sts/db', '-n', 'logged', '--store=pvc:backups', ...key];
+    const { settings } = await site.run(...command, '--dry-run');
+    expect([settings, await kept(), readdirSync(keys)]).toMatchObject([[{ name: 'wal_keep_size' }], '0', []]);
+    const failed = await site.spawn(...command, '--yes', '--credentials-secret=broken', '-o', 'json').done;
+    expect([failed.code, JSON.parse(failed.stdout).undone, await kept()]).toEqual([1, true, '0']);
+
+    const { backup, settings: made } = await site.run(...command, '--yes');
     expect(backup).toMatchObject({ state: 'verified', logSchedule: '*/3 * * * *' });
+    expect(
+      await psqlIn(
+        kube,
+        'db-0',
+        `select pg_size_bytes(current_setting('wal_keep_size')) = pg_size_bytes('${made[0].value}')`,
+      ),
+    ).toContain('t');
     const { backups } = await site.run('backup', 'list', 'pvc:backups', '-n', 'logged');
     expect(backups).toContainEqual(expect.objectContaining({ path: backup.address, state: 'Verified' }));
+    await expect(site.run('restore', backup.address, '--dry-run', '--name=copy')).rejects.toThrow('--key-file');
+    await site.run('restore', backup.address, '--dry-run', '--name=copy', ...key);
+  });
+
+  it('exits with 2 if the log needs a restart, and names the change', async () => {
+    const kube = await site.install('unlogged', withArgs('-c', 'wal_keep_size=0'));
+    const command = ['protect', 'sts/db', '-n', 'unlogged', '--store=pvc:backups', '--yes', '-o', 'json'];
+    const refused = await site.spawn(...command, '--log-schedule=0 0 1 1 *').done;
+    expect([refused.code, reasons(JSON.parse(refused.stdout))]).toEqual([1, ['NoLogShipping']]);
+    expect(await kube.ok(['get', 'backupschedules', '-o', 'name'])).toBe('');
+    const { code, stdout } = await site.spawn(...command).done;
+    const { backup, unprotected } = JSON.parse(stdout);
+    expect([code, backup.state]).toEqual([2, 'verified']);
+    expect(unprotected.at(-1).message).toMatch(/change that argument to wal_keep_size=\d+MB/);
   });
 
   it('fails if the backup does, and gives a workload without a profile no policy', async () => {

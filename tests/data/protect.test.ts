@@ -4,7 +4,7 @@ import { contextOf } from '../../src/operations/base/context.ts';
 import { DATA_POLICIES } from '../../src/operations/base/data-policy.ts';
 import { readGates } from '../../src/operations/protect/gates.ts';
 import { checkJobs, checkOperator } from '../../src/operations/protect/preflight.ts';
-import { hasSucceeded } from '../../src/operations/protect/verdict.ts';
+import { exitStatusOf } from '../../src/operations/protect/verdict.ts';
 import { StatusError } from '../../src/schema/status.ts';
 import { DataWorld } from '../rig/simulated/data-world.ts';
 
@@ -32,16 +32,21 @@ it.for(['True', 'False', 'Unknown', 'absent'])('succeeds only if Healthy is True
   );
   const { gaps, gatesRollouts } = await db.settle(readGates(context(), SET, 'db'));
   const result = { policy: 'db', gatesRollouts, gatesDrains: true, backup: null, unprotected: gaps };
-  expect(hasSucceeded(result)).toBe(status === 'True');
+  expect(exitStatusOf(result)).toBe(status === 'True' ? 0 : 1);
 });
 
 it.for([
-  [['LiveCopy'], true],
-  [['LiveCopy', 'CopiesVolumes'], false],
-  [['BackupUnverified'], false],
-] as const)('with an unverified backup and the gaps %j, succeeds: %s', ([reasons, succeeds]) => {
+  ['unverified', ['LiveCopy'], 2],
+  ['unverified', ['LiveCopy', 'CopiesVolumes'], 1],
+  ['unverified', ['BackupUnverified'], 1],
+  ['verified', ['NoLogShipping'], 2],
+  ['verified', ['LogUnproven'], 2],
+  ['verified', ['NotSaved'], 2],
+  ['verified', ['RunHarmed'], 2],
+  ['verified', ['LogDeclined', 'OmissionAccepted', 'StoreInCluster', 'NotEncrypted'], 0],
+] as const)('with a backup that is %s and the gaps %j, exits with %i', ([state, reasons, status]) => {
   const unprotected = reasons.map((reason) => ({ reason }));
-  expect(hasSucceeded({ policy: null, backup: { state: 'unverified' }, unprotected })).toBe(succeeds);
+  expect(exitStatusOf({ policy: null, backup: { state }, unprotected })).toBe(status);
 });
 
 it.for([

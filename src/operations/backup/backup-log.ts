@@ -31,7 +31,7 @@ import { logSourceOf } from './log-source.ts';
 import { recall } from './log-summary/recall.ts';
 import { SummarySlots } from './log-summary/slots.ts';
 import { saveInterruption, savePiece } from './save-piece.ts';
-import { openDestination, openSource, readWorkload, type Source, type SourceOptions } from './source.ts';
+import { openDestination, openSource, readWorkload, type SourceOptions } from './source.ts';
 import { cloudOf } from './stores/clouds.ts';
 import type { BackupStore } from './stores/store.ts';
 
@@ -57,11 +57,6 @@ export async function backupLog(options: LogOptions, given: OperationContext): P
     ...transfersOf(context),
     warnings: context.warnings,
   };
-}
-
-/** Why the leader's settings keep its log from being shipped, or undefined if they allow it. */
-export async function whyLogCannotShip({ member, commands: { log } }: Source): Promise<string | undefined> {
-  return log === undefined ? 'its profile has no log' : log.whyUnusable(logSourceOf(member));
 }
 
 const cannotArchive = (profile: string): Error =>

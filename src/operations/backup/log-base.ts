@@ -34,18 +34,29 @@ async function storedEnds(store: BackupStore, { set }: Source): Promise<readonly
   }
 }
 
+async function hasPieces(store: BackupStore, { set }: Source): Promise<boolean> {
+  const own = { statefulSet: set.metadata.name ?? '', uid: lastingUid(set) };
+  return store.list(logsOf(own.statefulSet)).then(
+    (listing) => piecesIn(listing, own).length > 0,
+    // A store that cannot be listed may have some.
+    () => true,
+  );
+}
+
 /**
- * Starts recording the backup's position in the log. Call this before the copy. A failure is only a warning, because
- * the backup is useful without a log.
+ * Starts recording the backup's position in the log. Call this before the copy. The backup is useful without that, so a
+ * failure is a harm only if the log is being shipped.
  */
 export async function beginSpan(context: Context, source: Source, store: BackupStore): Promise<FinishSpan> {
   const { log } = source.commands;
-  const warn = (error: Error): undefined => {
+  const report = async (error: Error): Promise<undefined> => {
     context.signal.throwIfAborted();
-    context.warn(`point-in-time recovery cannot start from this backup: ${error.message}`);
+    const text = `point-in-time recovery cannot start from this backup: ${error.message}`;
+    if (await hasPieces(store, source)) context.harm('lost-data', text);
+    else context.note(text);
   };
   const finish = await log
     ?.beginSpan(logSourceOf(source.member), () => storedEnds(store, source), spansIn(store))
-    .catch(warn);
-  return async (copy) => finish?.(copy).catch(warn);
+    .catch(report);
+  return async (copy) => finish?.(copy).catch(report);
 }

@@ -44,6 +44,7 @@ export interface ScheduleSpec {
   readonly timeout?: string;
   readonly pendingTimeout?: string;
   readonly suspend?: boolean;
+  readonly accept?: readonly string[];
   readonly backup: {
     readonly schedule: string;
     readonly withSecrets?: boolean;
@@ -92,6 +93,8 @@ export interface TaskStatus {
   readonly silentRuns?: number | undefined;
   /** Set while the task's latest run has failed. */
   readonly error?: string | undefined;
+  /** Set while the task's latest run has done its work, but has found a harm. */
+  readonly harm?: string | undefined;
   readonly succeeded?: number;
   readonly failed?: number;
   readonly skipped?: number;
@@ -152,6 +155,8 @@ export interface BackupSchedule extends KubeObject {
 /** What `backup` and `restore` write to `--report-file`. It fits a container's termination message. */
 export interface RunReport {
   readonly error?: string;
+  /** What a run that finished has found. Its exit status is 2. */
+  readonly harm?: string;
   /** True if the database's log cannot be archived any further until a new backup is taken. */
   readonly needsBackup?: boolean;
   readonly path?: string;

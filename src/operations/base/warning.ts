@@ -18,6 +18,9 @@ export const HARM_KINDS = {
   'wrong-result': 'The result differs from what you asked for, or could not be confirmed.',
 } as const;
 
+/** The exit status of a command that has finished, but has found a harm. */
+export const HARMED = 2;
+
 export type WarningKind = keyof typeof WARNING_KINDS;
 export type HarmKind = keyof typeof HARM_KINDS;
 

@@ -85,6 +85,7 @@ const spec = object(
     timeout: duration('A run fails after this long. Default: 24h.'),
     pendingTimeout: duration('How long a mover or a restored pod may lack a node, volume or image. Default: 10m.'),
     suspend: flag('Start no run.'),
+    accept: strings('The IDs of the risks that backups and restore tests accept, as with --accept.'),
     backup: object(
       'Full backups. The first one starts at once.',
       {
@@ -145,6 +146,7 @@ const task = (description: string) =>
       lastScheduleTime: time('The last time of its schedule that was run or skipped.'),
       lastSuccessTime: time('When a run last succeeded.'),
       error: text('Why its latest run failed.'),
+      harm: text('What its latest run found, if that finished with the exit status 2.'),
       succeeded: integer('How many runs succeeded.'),
       failed: integer('How many runs failed.'),
       skipped: integer('How many times passed while the operator was down or an earlier run was still going.'),

@@ -1,5 +1,6 @@
 import type { Container } from '../base/observed.ts';
 import type { Session } from './driver.ts';
+import type { LogMembers, LogNeeds } from './log/settings.ts';
 import type { LogDriver } from './log-driver.ts';
 
 /**
@@ -37,6 +38,8 @@ export interface LogCommands {
   readonly load: Command;
   /** The setting that controls how much log a member retains. */
   readonly keptBy?: string;
+  /** Built-in profiles only: the settings that the members lack for shipping the log. */
+  readonly needs?: (members: LogMembers) => Promise<LogNeeds>;
   /** Prints a checksum of the log just before the positions `{marked}` and `{to}`, or nothing if that log is gone. */
   readonly digest?: Command;
   /**

@@ -40,7 +40,7 @@ export async function scheduleAccess(context: Context, { namespace, name }: JobP
   const all = { ...entries, ...spec.storeSettings };
   const files = credentialFiles.filter((each) => FILE_VARIABLES.has(each));
   const others = Object.keys(all).filter((each) => !isForStore(each) && !files.includes(each));
-  if (others.length > 0) context.warn(`the Job does not get ${listed(others)} of BackupSchedule ${name}`);
+  if (others.length > 0) context.warn('fallback', `the Job does not get ${listed(others)} of BackupSchedule ${name}`);
   return {
     spec,
     labels: pick(spec.podLabels ?? {}, ['azure.workload.identity/use']),

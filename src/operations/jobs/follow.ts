@@ -53,6 +53,9 @@ export async function follow(context: Context, place: JobPlace, patienceMs: numb
     if (record === null)
       throw new OperationError(`Job ${place.name} was removed by another command, so its outcome is unknown here`);
     const { log, skipped, detail, outcome } = record.state;
+    // A harm sets the exit status, so it must arrive even if the log has dropped it.
+    const missed = (record.state.harms ?? []).filter(({ index }) => index >= shown && index < skipped);
+    for (const { progress } of missed) report(progress);
     for (const each of log.slice(Math.max(0, shown - skipped))) report(each);
     shown = skipped + log.length;
     const { over, blocked } = await observeJob(context, place, record);
@@ -73,7 +76,7 @@ export async function follow(context: Context, place: JobPlace, patienceMs: numb
     // Only a pod that began the work, and lived to its end, has cleaned up after it.
     const wasInterrupted = record.attempt > (outcome === undefined ? 0 : 1);
     const work = wasInterrupted && (await unfinishedWork(context, namespace, name));
-    if (work) context.warn(`${namespace}/${name} may be down, because ${work}`);
+    if (work) context.warn('unfinished', `${namespace}/${name} may be down, because ${work}`);
     throw new OperationError(
       outcome?.error ??
         (record.attempt === 0

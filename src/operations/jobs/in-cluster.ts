@@ -76,7 +76,7 @@ async function earlierJob(
     throw new OperationError(
       `${earlier}, but that may no longer be the workload's state. Nothing was changed now. Running this command again starts a new Job`,
     );
-  context.warn(earlier);
+  context.note(earlier);
   return null;
 }
 
@@ -127,13 +127,14 @@ export async function inCluster(
   if (earlier === null) await start(context, given, place, request, terminal, work);
   else if (earlier.state.outcome !== undefined) {
     // Replayed steps would look like new work.
-    const report: Context['report'] = (progress) => void (progress.kind === 'warning' && context.report(progress));
+    const report: Context['report'] = (progress) =>
+      void (['warning', 'note'].includes(progress.kind) && context.report(progress));
     const old = `nothing ran now: this is the result of a Job that ended at ${earlier.state.outcome.at}. Running this command again starts a new one`;
     const result: { warnings?: readonly string[] } = await follow(
       { ...context, report },
       place,
       pendingTimeoutMs,
-    ).finally(() => context.warn(old));
+    ).finally(() => context.warn('next-step', old));
     return { ...result, jobEndedAt: earlier.state.outcome.at, warnings: [...(result.warnings ?? []), old] };
   }
   const description = `follow the Job, which continues if this command is closed. To cancel it: ${cancelCommand(place)}`;

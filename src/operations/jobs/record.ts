@@ -20,6 +20,8 @@ export interface JobState {
   /** The latest steps and warnings. `skipped` counts the earlier ones. */
   readonly log: readonly Progress[];
   readonly skipped: number;
+  /** Every harm, with its place among all entries of the log. */
+  readonly harms?: readonly { readonly index: number; readonly progress: Progress }[];
   readonly detail?: Progress | undefined;
   readonly completion?: Completion;
   readonly outcome?: { readonly at: string; readonly result?: object; readonly error?: string };

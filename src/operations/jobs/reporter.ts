@@ -3,6 +3,7 @@ import { rfc3339 } from '../../base/time.ts';
 import { CONFIG_MAPS, EVENTS, STATEFUL_SETS } from '../../client/resources.ts';
 import type { Context, Progress } from '../base/context.ts';
 import { RUNNING_JOB } from '../base/running-job.ts';
+import { isHarm } from '../base/warning.ts';
 import { cancelCommand, type JobPlace, type JobRecord, type JobState, recordData } from './record.ts';
 
 const FLUSH_MS = 2000;
@@ -74,6 +75,10 @@ export class Reporter {
 
   note(progress: Progress): void {
     const isDetail = progress.kind === 'bytes' || progress.kind === 'waiting';
+    if (progress.kind === 'warning' && isHarm(progress.category)) {
+      const index = this.state.skipped + this.state.log.length;
+      this.state = { ...this.state, harms: [...(this.state.harms ?? []), { index, progress }] };
+    }
     const log = isDetail ? this.state.log : [...this.state.log, progress];
     const skipped = this.state.skipped + Math.max(0, log.length - MAX_LOG);
     this.state = { ...this.state, log: log.slice(-MAX_LOG), skipped, detail: isDetail ? progress : undefined };

@@ -35,7 +35,10 @@ async function wrapUp(context: Context, { locks, result }: Completion, { plan }:
         ownObject(CONFIG_MAPS, nameOf(journal.object)),
       );
   }
-  context.warn("the Job's pod was killed just after the operation had passed its checks. Take a new backup");
+  context.warn(
+    'next-step',
+    "the Job's pod was killed just after the operation had passed its checks. Take a new backup",
+  );
   return { ...plan, ...result };
 }
 
@@ -66,7 +69,11 @@ async function resultOf(
     } catch (error) {
       const mayRepeat = attempt < HELPER_ATTEMPTS && reporter.state.completion === undefined && !given.signal?.aborted;
       if (!mayRepeat || !(isOfMover(error) || (isTransient(error) && !actsAgain(request)))) throw error;
-      given.onProgress?.({ kind: 'warning', message: `trying again: ${(error as Error).message}` });
+      given.onProgress?.({
+        kind: 'warning',
+        category: 'fallback',
+        message: `trying again: ${(error as Error).message}`,
+      });
     }
 }
 
@@ -125,7 +132,7 @@ export async function runJob(
   await reporter.save({ outcome: { at: rfc3339(clock.now()), ...outcome } });
   const error = 'error' in outcome ? outcome.error : undefined;
   if (error !== undefined) {
-    context.warn(error);
+    context.warn('unfinished', error);
     await client.patch({ ...JOBS, namespace }, name, 'merge', { spec: { backoffLimit: 0 } }).catch(() => {});
   }
   await reporter.announce('EndedInCluster', error === undefined ? 'succeeded' : `failed: ${error.slice(0, 800)}`);

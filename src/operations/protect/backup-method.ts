@@ -1,7 +1,7 @@
 // Finds what would make every run of a new schedule fail.
 
 import { CopyRefused, planVolumes } from '../backup/volumes/plan.ts';
-import { type Context, OperationError } from '../base/context.ts';
+import { type Context, OperationError, SILENT } from '../base/context.ts';
 import type { StatefulSet } from '../base/observed.ts';
 import { unlessForbidden } from '../base/reads.ts';
 import { hasOwnBackup } from '../databases/profile.ts';
@@ -49,7 +49,7 @@ export async function whyCopiesFail(context: Context, { set, profile }: Workload
   const { volumeClaimTemplates = [], template } = set.spec;
   try {
     const order = { set, profile, options: {}, isDatabaseBackup: true, isCovered: () => false };
-    const { groups } = await planVolumes({ ...context, warn() {} }, order);
+    const { groups } = await planVolumes({ ...context, ...SILENT }, order);
     // The claims of a new workload may not be bound yet.
     const hasClaims =
       volumeClaimTemplates.length > 0 || template.spec.volumes?.some((each) => each.persistentVolumeClaim);

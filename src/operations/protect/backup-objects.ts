@@ -16,7 +16,8 @@ import { specError } from '../base/schedule-times.ts';
 import { binding, role, serviceAccount } from '../operator/install/rbac.ts';
 import { isDeployment } from '../workload/workload.ts';
 import { bindingOf, moversNeedAccount } from './identity.ts';
-import { FIRST_RUN } from './manifests.ts';
+import { keySecretOf } from './key.ts';
+import { FIRST_RUN, LOG_DECLINED } from './manifests.ts';
 import type { Order, ProtectOptions } from './options.ts';
 import type { ProtectFacts } from './plan.ts';
 
@@ -94,23 +95,28 @@ export function backupObjects(
   options: Order & { readonly store: string },
 ): readonly KubeObject[] {
   const { set, podSecurity } = facts;
-  const { namespace, name, credentialsSecret, encryptionSecret, saved, testStorageClass: storageClass } = options;
+  const { namespace, name, credentialsSecret, keyFile, saved, testStorageClass: storageClass } = options;
+  const { encryptionSecret = keyFile === undefined ? undefined : keySecretOf(name) } = options;
   const [account, tests, store] = [
     backupAccountOf(name),
     testNamespaceOf(options),
     jobStoreOf(options.store, namespace),
   ];
   if (encryptionSecret !== undefined && store.store.startsWith('restic:'))
-    throw new OperationError('restic encrypts by itself. Omit --encryption-secret');
+    throw new OperationError(
+      `restic encrypts by itself. Omit ${keyFile === undefined ? '--encryption-secret' : '--key-file'}`,
+    );
+  const isLogDeclined = options.log === false || (saved !== undefined && saved.spec.log === undefined);
   const schedule: BackupSchedule = {
     ...{ apiVersion: 'perdure.dev/v1alpha1', kind: 'BackupSchedule' },
-    metadata: { name: scheduleName, namespace, annotations: FIRST_RUN },
+    metadata: { name: scheduleName, namespace, annotations: { ...FIRST_RUN, ...(isLogDeclined && LOG_DECLINED) } },
     spec: {
       ...settingsOf(options),
       target: isDeployment(set) ? { deployment: name } : { statefulSet: name },
       ...store,
       ...options.access,
       serviceAccountName: account,
+      ...(options.accept?.length && { accept: options.accept }),
       ...(credentialsSecret !== undefined && { credentialsSecret }),
       ...(encryptionSecret !== undefined && { encryptionKey: { secret: encryptionSecret } }),
       test: {

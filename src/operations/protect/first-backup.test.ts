@@ -24,7 +24,7 @@ async function outcome({ error, logPieces = 0, ...options }) {
 
 it('claims point-in-time recovery only after a replay', async () => {
   expect(await outcome({ logPieces: 1 })).toEqual(['verified', LOG.schedule]);
-  expect(await outcome({})).toEqual(['verified', undefined, 'NotChecked']);
+  expect(await outcome({})).toEqual(['verified', undefined, 'LogUnproven']);
 });
 
 it('drops a log that fails only if the user did not ask for it', async () => {

@@ -11,7 +11,7 @@ import { latestEvent } from '../workload/latest-event.ts';
 import { podsIn } from '../workload/pods/claims.ts';
 import { addressOf } from './backup-objects.ts';
 import { egressGaps } from './egress.ts';
-import { TO_SHIP, wasReplayed } from './log.ts';
+import { wasReplayed } from './log.ts';
 import type { FirstBackup, Order } from './options.ts';
 import { gap } from './reasons.ts';
 
@@ -23,7 +23,7 @@ const API_PORT_CLOSED = { namespace: 'default', kind: 'Service', name: 'kubernet
 export interface BackupOutcome {
   readonly backup: FirstBackup;
   readonly gaps: readonly Reason[];
-  /** The schedule's settings, if it was switched to a copy of the volumes. */
+  /** The schedule's settings, if it lost its log or was switched to a copy of the volumes. */
   readonly spec?: BackupSchedule['spec'];
 }
 
@@ -65,11 +65,23 @@ function outcomeOf({ spec, status = {} }: BackupSchedule, earlier: readonly (str
   return { backup: { state: 'unverified', path: found.path }, gaps: [gap.BackupUnverified({ why })] };
 }
 
-async function omissionsOf({ client }: Context, namespace: string, path: string): Promise<readonly Reason[]> {
+const harmsOf = ({ spec, status }: BackupSchedule): readonly Reason[] =>
+  TASKS.flatMap((task) => {
+    const harm = spec[task] && status?.tasks?.[task]?.harm;
+    return harm === undefined ? [] : gap.RunHarmed({ task: TASK_NAMES[task], harm });
+  });
+
+async function omissionsOf(
+  { client }: Context,
+  namespace: string,
+  { spec: { accept } }: BackupSchedule,
+  path: string,
+): Promise<readonly Reason[]> {
   const records = await client.list({ ...BACKUPS, namespace }).catch(unlessForbidden);
   const inventory: Inventory | undefined = records?.items.find(({ spec }) => spec.path === path)?.status?.inventory;
   if (inventory === undefined) return [gap.NotChecked({ what: 'whether the backup has all data' })];
-  return inventory.notSaved.map(({ name, reason: why }) => gap.NotSaved({ name, why }));
+  const gapOf = accept?.includes('partial-backup') ? gap.OmissionAccepted : gap.NotSaved;
+  return inventory.notSaved.map(({ name, reason: why }) => gapOf({ name, why }));
 }
 
 /** Says why an active Job of the schedule has not started: its pod is Pending, or was rejected. */
@@ -133,15 +145,15 @@ export async function firstBackup(
   }
   const unserved = whyUnserved(schedule);
   if (unserved !== undefined) return { backup: { state: 'failed' }, gaps: [gap.NoOperator({ why: unserved })] };
-  // Some obstacles show only once there is a backup. A log that the user did not ask for must not fail the command.
+  // Some obstacles show only once there is a backup. A log that the user did not ask for must not take the backups with it.
   const why = isNew && (options.logSchedule ?? options.saved) === undefined && schedule.status?.tasks?.log?.error;
   if (why) schedule = await client.patch<BackupSchedule>(target, name, 'merge', { spec: { log: null } });
   const { backup, gaps } = outcomeOf(schedule, earlier);
   const logSchedule = backup.state === 'verified' && schedule.spec.log?.schedule;
   const isReplayed = logSchedule && (await wasReplayed(context, namespace, backup.path));
   const ofLog = [
-    why && gap.NoLogShipping({ why, advice: TO_SHIP }),
-    logSchedule && !isReplayed && gap.NotChecked({ what: 'whether the log can be replayed' }),
+    why && gap.NoLogShipping({ why }),
+    logSchedule && !isReplayed && gap.LogUnproven({}),
     isReplayed &&
       schedule.status?.lastTest?.onlyBaseVerified &&
       gap.NotChecked({ what: "whether the replayed log gives the source's values" }),
@@ -151,13 +163,15 @@ export async function firstBackup(
   const gapOf = held?.startsWith(MAY_NOT_DELETE) ? gap.DeletionDenied : gap.DataChanged;
   const changed = held !== undefined && backup.state !== 'failed' ? [gapOf({ why: held })] : [];
   return {
+    ...(why && { spec: schedule.spec }),
     backup: { ...backup, address, ...(isReplayed && { logSchedule }) },
     gaps: [
       ...changed,
       ...gaps,
       ...(schedule.status?.tasks?.backup?.error ? await obstacles() : []),
       ...ofLog,
-      ...(backup.path ? await omissionsOf(context, namespace, backup.path) : []),
+      ...harmsOf(schedule),
+      ...(backup.path ? await omissionsOf(context, namespace, schedule, backup.path) : []),
     ],
   };
 }

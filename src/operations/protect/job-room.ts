@@ -49,12 +49,13 @@ export async function fittedToQuota(
   if (!exceedsQuota(await firstAdmitted(context, namespace, pods.slice(0, 1)).catch(refusalOf))) return schedule;
   const fitting = await firstAdmitted(context, namespace, pods.slice(1)).catch(refusalOf);
   if (fitting instanceof Error) {
-    context.warn(`the backup Jobs cannot start until a quota has room for them: ${fitting.message}`);
+    context.warn('next-step', `the backup Jobs cannot start until a quota has room for them: ${fitting.message}`);
     return schedule;
   }
   const { resources } = fitting.spec.containers[0];
   const limits = Object.entries(resources.limits).map(([resource, amount]) => `${amount} of ${resource}`);
   context.warn(
+    'next-step',
     `to fit a quota, the backup Jobs are limited to ${listed(limits)}. A large backup may need more: raise the quota, and spec.resources of BackupSchedule ${name}`,
   );
   return { ...schedule, spec: { ...schedule.spec, resources } };

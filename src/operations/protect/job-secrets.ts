@@ -8,8 +8,10 @@ import { expires, storeAccess, storeCa, storeSettings } from '../backup/stores/j
 import { passwordIn } from '../backup/stores/restic-access.ts';
 import type { BackupSchedule } from '../base/backup-schedule.ts';
 import { type Context, OperationError } from '../base/context.ts';
+import { refuseUnlessAccepted } from '../custody/risks.ts';
 import { caSourceOf } from '../schedules/job-store.ts';
 import { readCa, readEntries } from '../schedules/store-entries.ts';
+import { keySecretOf } from './key.ts';
 import { marked } from './manifests.ts';
 import { readExisting } from './read.ts';
 import { accessFields, caOf, caText, isSavedStore } from './store-access.ts';
@@ -44,6 +46,15 @@ async function ownEntries({ store, identity }: Pick<Wanted, 'store' | 'identity'
   );
 }
 
+/** @throws OperationError unless the user has accepted that the Secret gets their own credentials */
+function checkMayCopy(context: Context, namespace: string, name: string): void {
+  refuseUnlessAccepted(
+    context,
+    'own-credentials',
+    `Secret ${name} is not in namespace ${namespace}. Create it with the Jobs' credentials for the store; otherwise it gets your own, which all who can read that namespace's Secrets can then use`,
+  );
+}
+
 async function credentialsSecretFor(context: Context, wanted: Wanted): Promise<JobSecret | undefined> {
   const { namespace, store, saved, credentialsSecret: given } = wanted;
   const needsNone = store.startsWith('pvc:') || (wanted.identity !== undefined && !isRestic(store));
@@ -51,7 +62,9 @@ async function credentialsSecretFor(context: Context, wanted: Wanted): Promise<J
   const name = given ?? saved?.spec.credentialsSecret ?? `perdure-backup-${wanted.name}-store`;
   if ((await readExisting(context, secretOf(namespace, name))) !== null) return { name };
   if (given !== undefined) throw new OperationError(`Secret ${name} not found in namespace ${namespace}`);
-  return { name, create: secretOf(namespace, name, await ownEntries(wanted)) };
+  const entries = await ownEntries(wanted);
+  if (wanted.identity === undefined) checkMayCopy(context, namespace, name);
+  return { name, create: secretOf(namespace, name, entries) };
 }
 
 async function keySecretFor(context: Context, wanted: Wanted): Promise<JobSecret | undefined> {
@@ -60,7 +73,7 @@ async function keySecretFor(context: Context, wanted: Wanted): Promise<JobSecret
   const { encryptionKey, credentialsSecret } = saved?.spec ?? {};
   if ((keyFile ?? encryptionKey) === undefined) return undefined;
   const isUsual = (encryptionKey?.key ?? 'key') === 'key' && encryptionKey?.secret !== credentialsSecret;
-  const name = (isUsual && encryptionKey?.secret) || `perdure-backup-${wanted.name}-key`;
+  const name = (isUsual && encryptionKey?.secret) || keySecretOf(wanted.name);
   const live = await readExisting(context, secretOf(namespace, name));
   if (keyFile === undefined) {
     if (live !== null) return { name };
@@ -147,7 +160,12 @@ export async function missingSecretsOf(
       missing.push(secretOf(namespace, name, { ...credentials, ...key }));
     } catch {
       // The data comes back in any case.
-      context.warn(`the schedule needs Secret ${name}, which this command cannot provide. Make sure that it exists`);
+      context.warn(
+        'next-step',
+        `the schedule needs Secret ${name}, which this command cannot provide. Make sure that it exists`,
+      );
     }
+  if (missing.some(({ metadata }) => metadata.name === credentialsSecret))
+    checkMayCopy(context, namespace, credentialsSecret!);
   return missing;
 }

@@ -1,18 +1,16 @@
 // Decides whether a schedule ships the log, and finds out whether a restore test replayed it.
-import { whyLogCannotShip } from '../backup/backup-log.ts';
-import { openSource } from '../backup/source.ts';
 import { BACKUPS } from '../base/backup-schedule.ts';
 import { type Context, OperationError } from '../base/context.ts';
-import type { StatefulSet } from '../base/observed.ts';
 import { unlessForbidden } from '../base/reads.ts';
 import type { Reason } from '../base/reason.ts';
-import { workloadOf } from '../workload/database.ts';
+import type { LogSetting } from '../databases/log/settings.ts';
+import { readLogNeeds } from './log-settings.ts';
 import type { Order } from './options.ts';
+import { isLogOpen, type ProtectFacts, shipsLog } from './plan.ts';
 import { gap } from './reasons.ts';
 
 /** Every three minutes. That leaves a Job two minutes to start and finish within a recovery point of five. */
 const LOG_SCHEDULE = '*/3 * * * *';
-export const TO_SHIP = `To ship it, run this again with --log-schedule '${LOG_SCHEDULE}'`;
 
 /** The log was asked for, and the database's settings keep it from being shipped. */
 export class LogRefused extends OperationError {
@@ -24,21 +22,31 @@ export class LogRefused extends OperationError {
   }
 }
 
-export async function whyNoLog(context: Context, set: StatefulSet): Promise<string | undefined> {
-  return whyLogCannotShip(await openSource(context, await workloadOf(context, set)));
+interface LogChoice extends Pick<Order, 'logSchedule' | 'whyNoLog'> {
+  readonly settings: readonly LogSetting[];
+  readonly gaps: readonly Reason[];
 }
 
-/** The log schedule of a new BackupSchedule for which the user chose none, or why it gets none. */
-export async function defaultLog(
-  context: Context,
-  set: StatefulSet,
-  { dryRun }: Order,
-): Promise<Pick<Order, 'logSchedule' | 'whyNoLog'>> {
-  // The check may write a mark to the log, which a dry run must not do.
-  const why = dryRun
-    ? 'a dry run does not check whether the database allows it. A real run does, and then ships it'
-    : await whyNoLog(context, set).catch(({ message }: Error) => message);
-  return why === undefined ? { logSchedule: LOG_SCHEDULE } : { whyNoLog: why };
+/**
+ * Decides on the log schedule if the user has not, and finds the settings that the log needs.
+ * @throws LogRefused if the user asked for a log that cannot be shipped
+ */
+export async function chooseLog(context: Context, order: Order, facts: ProtectFacts): Promise<LogChoice> {
+  const isOpen = isLogOpen(order, facts);
+  const nothing = { settings: [], gaps: [] };
+  if (!isOpen && !shipsLog(order, facts)) return nothing;
+  const chosen = isOpen && { logSchedule: LOG_SCHEDULE };
+  const needs = facts.awaitsShell
+    ? undefined
+    : await readLogNeeds(context, facts, order.dryRun).catch(({ message }: Error) => ({ obstacle: message }));
+  context.signal.throwIfAborted();
+  if (needs === undefined)
+    return { ...nothing, ...chosen, gaps: [gap.NotChecked({ what: 'whether the log can be shipped' })] };
+  if ('settings' in needs) return { ...nothing, ...chosen, ...needs };
+  const why = needs.obstacle;
+  if (isOpen) return { ...nothing, whyNoLog: why };
+  if (order.logSchedule !== undefined && !order.dryRun) throw new LogRefused(why);
+  return { ...nothing, gaps: [gap.NoLogShipping({ why })] };
 }
 
 /** Whether a restore test of this backup replayed some log, and passed. */

@@ -8,6 +8,12 @@ const [LABEL, CREATOR] = ['app.kubernetes.io/created-by', 'perdure-protect'];
 /** This annotation on a new BackupSchedule requests a first backup, followed by a restore test. */
 export const FIRST_RUN = { [RUN_NOW_ANNOTATION]: 'protect' };
 
+/** This annotation on a BackupSchedule keeps later runs from adding the log. */
+export const LOG_DECLINED = { 'perdure.dev/log': 'declined' };
+
+export const hasDeclinedLog = ({ metadata }: KubeObject): boolean =>
+  metadata.annotations?.['perdure.dev/log'] === 'declined';
+
 /**
  * Labels an object as created by `protect`. A later run recognizes the label even if a GitOps tool applied the object.
  */
@@ -30,7 +36,9 @@ export function manifestOf(wanted: KubeObject, live: KubeObject): KubeObject {
     return { ...wanted, metadata: { ...metadata, annotations: identity } };
   if (!['DataPolicy', 'PodDisruptionBudget', 'BackupSchedule'].includes(kind)) return wanted;
   const { name = '', namespace = '' } = metadata;
-  const annotations = kind === 'BackupSchedule' && { annotations: FIRST_RUN };
+  const annotations = kind === 'BackupSchedule' && {
+    annotations: { ...FIRST_RUN, ...(hasDeclinedLog(live) && LOG_DECLINED) },
+  };
   const { log } = wanted.spec;
   return marked({
     apiVersion,

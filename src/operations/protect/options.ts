@@ -2,9 +2,10 @@ import type { KubeObject } from '../../schema/object.ts';
 import type { SavedSchedule } from '../backup/saved-schedules.ts';
 import type { ScheduleSpec } from '../base/backup-schedule.ts';
 import type { Reason } from '../base/reason.ts';
+import type { Acceptance } from '../custody/risks.ts';
 import type { WorkloadKind } from '../workload/workload.ts';
 
-export interface ProtectOptions {
+export interface ProtectOptions extends Acceptance {
   readonly namespace: string;
   /** The workload's name. */
   readonly name: string;
@@ -27,6 +28,11 @@ export interface ProtectOptions {
   readonly resticImage?: string | undefined;
   /** A Secret with an age key under `key`. */
   readonly encryptionSecret?: string | undefined;
+  /**
+   * The user's copy of the key. If the file is missing, it is created with the key of the schedule's Secret, or a new one.
+   * If that Secret is missing, it is created from the file.
+   */
+  readonly keyFile?: string | undefined;
   /** In cron syntax. Default: backups every night, a restore test every Sunday, and the log every three minutes. */
   readonly schedule?: string | undefined;
   readonly testSchedule?: string | undefined;
@@ -64,6 +70,14 @@ export interface Order extends ProtectOptions {
   readonly whyNoLog?: string | undefined;
 }
 
+export interface KeyPlan {
+  readonly file: string;
+  readonly secret: string;
+  readonly entry: string;
+  readonly writesFile: boolean;
+  readonly createsSecret: boolean;
+}
+
 export interface ProtectPlan {
   readonly kind: WorkloadKind;
   readonly namespace: string;
@@ -73,6 +87,9 @@ export interface ProtectPlan {
   readonly loggedIn: readonly string[];
   /** The objects to create, in order. None holds a secret. */
   readonly create: readonly KubeObject[];
+  readonly key?: KeyPlan;
+  /** The roles that an earlier run created, with the rules that they lack. */
+  readonly widen?: readonly KubeObject[];
   /** The objects that exist and stay as they are, as `Kind namespace/name`. */
   readonly keep: readonly string[];
   /** The manifests to commit to Git: the objects to create, and those that `protect` created earlier. */
@@ -82,6 +99,13 @@ export interface ProtectPlan {
   readonly schedule: string | null;
   /** The log schedule that is added to an existing BackupSchedule. */
   readonly addsLog?: string;
+  /** The settings that members get without a restart, because the log needs them. `undoWith` takes one back. */
+  readonly settings?: readonly {
+    readonly member: string;
+    readonly name: string;
+    readonly value: string;
+    readonly undoWith: string;
+  }[];
   /** The value of the annotation `perdure.dev/data-profile` that the workload gets. `manifests` depend on it. */
   readonly addsProfile?: string;
   /** The image has no shell, so pods get an ephemeral container that lends them one. */

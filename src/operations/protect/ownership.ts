@@ -16,11 +16,13 @@ const CLUSTER_ROLE_BINDINGS = { ...CLUSTER_ROLES, resource: 'clusterrolebindings
 const ROLE_BINDINGS = { ...CLUSTER_ROLES, resource: 'rolebindings' };
 const COLLECTION_TIMEOUT_MS = 120_000;
 
-const isClusterScoped = ({ metadata }: KubeObject): boolean => metadata.namespace === undefined;
+/** A StorageClass has no owner, because other namespaces share it. */
+const needsOwner = ({ kind, metadata }: KubeObject): boolean =>
+  metadata.namespace === undefined && kind !== 'StorageClass';
 
 /** `home` is the workload's Namespace, or null if the user may not read it. */
 export function ownedBy(home: KubeObject | null, object: KubeObject): KubeObject {
-  if (home === null || !isClusterScoped(object)) return object;
+  if (home === null || !needsOwner(object)) return object;
   const { name = '', uid = '' } = home.metadata;
   const ownerReferences = [{ apiVersion: 'v1', kind: 'Namespace', name, uid }];
   return { ...object, metadata: { ...object.metadata, ownerReferences } };
@@ -34,7 +36,7 @@ export async function untilCollected(
 ): Promise<void> {
   if (home === null) return;
   const run = { context, options: { timeoutMs: COLLECTION_TIMEOUT_MS } };
-  for (const object of wanted.filter(isClusterScoped))
+  for (const object of wanted.filter(needsOwner))
     await waitUntil(run, `the objects of the earlier namespace ${home.metadata.name} are gone`, async () => {
       const isLeftOver = (await readExisting(context, object))?.metadata.ownerReferences?.some(
         ({ kind, name, uid }) => kind === 'Namespace' && name === home.metadata.name && uid !== home.metadata.uid,
@@ -81,7 +83,7 @@ export async function adopt(
   objects: readonly KubeObject[],
 ): Promise<readonly Reason[]> {
   const gaps: Reason[] = [];
-  for (const object of objects.filter(isClusterScoped)) {
+  for (const object of objects.filter(needsOwner)) {
     const why = await adoptOne(context, home, object).catch((error: unknown) =>
       error instanceof StatusError ? error.message : Promise.reject(error),
     );

@@ -16,7 +16,7 @@ it('gates the StatefulSet of another operator only on request', () => {
   expect(plan(true)).toEqual(['DataPolicy', 'PodDisruptionBudget', 'NoBackups']);
 });
 
-it("keeps an earlier release's schedule, and adds the log only on request", () => {
+it("keeps an earlier release's schedule, and adds the log unless it was declined", () => {
   const options = { namespace: 'shop', name: 'db', kind: 'Deployment', store: 'pvc:backups' };
   const facts = {
     set: { kind: 'Deployment', metadata: { name: 'db' }, spec: { template: {} } },
@@ -35,8 +35,11 @@ it("keeps an earlier release's schedule, and adds the log only on request", () =
   expect([isLogOpen(options, facts), isLogOpen({ ...options, log: false }, facts), isLogOpen(options, later)]).toEqual([
     true,
     false,
-    false,
+    true,
   ]);
+  const declined = planProtection({ ...options, log: false }, facts).wanted.at(-1);
+  const annotated = { ...declined, metadata: { ...declined.metadata, ...metadata } };
+  expect(isLogOpen(options, { ...facts, schedules: [annotated] })).toBe(false);
   expect(planProtection(options, later).wanted.at(-1).spec).toEqual(spec);
   expect(planProtection({ ...options, logSchedule: '* * * * *' }, later).addsLog).toBe('* * * * *');
 });

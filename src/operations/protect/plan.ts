@@ -21,8 +21,7 @@ import { withoutShellAdvice } from './backup-method.ts';
 import { addressOf, backupObjects, jobStoreOf, objectsAround } from './backup-objects.ts';
 import { drainGaps } from './drains.ts';
 import { grantsFor } from './identity.ts';
-import { TO_SHIP } from './log.ts';
-import { isMarked } from './manifests.ts';
+import { hasDeclinedLog, isMarked } from './manifests.ts';
 import type { Order, ProtectOptions, ProtectPlan } from './options.ts';
 import { gap } from './reasons.ts';
 import { caOf, caText } from './store-access.ts';
@@ -83,7 +82,7 @@ const newBudget = ({ namespace, name }: ProtectOptions, { set, budgets }: Protec
 function scheduleGaps(
   schedule: BackupSchedule | undefined,
   profile: DataProfile | undefined,
-  why: string | undefined,
+  { whyNoLog: why }: Order,
 ): readonly Reason[] {
   if (schedule === undefined) return [gap.NoBackups({})];
   const { store, storeClaim, encryptionKey, backup, log, test, suspend } = schedule.spec;
@@ -92,10 +91,12 @@ function scheduleGaps(
     suspend && gap.ScheduleSuspended(named),
     test === undefined && gap.NoRestoreTest(named),
     storeClaim !== undefined && gap.StoreInCluster({ claim: storeClaim }),
-    backup.withSecrets && encryptionKey === undefined && !store.startsWith('restic:') && gap.NotEncrypted({}),
+    encryptionKey === undefined && !store.startsWith('restic:') && gap.NotEncrypted({}),
     backup.volumes === 'only'
       ? backupMethodOf(profile) && gap.CopiesVolumes(named)
-      : log === undefined && backupMethodOf(profile)?.log !== undefined && gap.NoLogShipping({ why, advice: TO_SHIP }),
+      : log === undefined &&
+        backupMethodOf(profile)?.log !== undefined &&
+        (why === undefined ? gap.LogDeclined({}) : gap.NoLogShipping({ why })),
   ].flatMap((each) => each || []);
 }
 
@@ -133,6 +134,7 @@ function refuseOtherSettings(options: ProtectOptions, { metadata, spec }: Backup
     ['schedule', options.schedule, spec.backup.schedule],
     ['test-schedule', options.testSchedule, spec.test?.schedule],
     ['log-schedule', options.logSchedule, spec.log?.schedule],
+    ['accept', options.accept?.find((id) => !spec.accept?.includes(id)), spec.accept?.join(', ')],
     ['no-log', options.log === false ? 'none' : undefined, spec.log?.schedule ?? 'none'],
   ];
   const [flag, , present = 'none'] = settings.find(([, given, has]) => given !== undefined && given !== has) ?? [];
@@ -142,16 +144,22 @@ function refuseOtherSettings(options: ProtectOptions, { metadata, spec }: Backup
     );
 }
 
-/** Whether a new schedule is created for a database that has a log, and the user has not decided on that log. */
-export const isLogOpen = (
-  { store, log, logSchedule, saved }: Order,
-  { set, profile, schedules }: ProtectFacts,
-): boolean =>
-  store !== undefined &&
-  log !== false &&
-  (logSchedule ?? saved) === undefined &&
-  backupMethodOf(profile)?.log !== undefined &&
-  !schedules.some((each) => backsUp(each, set));
+const scheduleOf = ({ set, schedules }: ProtectFacts): BackupSchedule | undefined =>
+  schedules.find((each) => backsUp(each, set));
+
+const hasLog = ({ profile }: ProtectFacts): boolean => backupMethodOf(profile)?.log !== undefined;
+
+/** Whether the database has a log, and neither an option nor a schedule has decided on it. */
+export function isLogOpen({ store, log, logSchedule, saved }: Order, facts: ProtectFacts): boolean {
+  if (log === false || (logSchedule ?? saved) !== undefined || !hasLog(facts)) return false;
+  const found = scheduleOf(facts);
+  if (found === undefined) return store !== undefined;
+  return isMarked(found) && !hasDeclinedLog(found) && (found.spec.log ?? found.spec.backup.volumes) === undefined;
+}
+
+/** Whether an option or a schedule asks for the log. */
+export const shipsLog = ({ log, logSchedule, saved }: Order, facts: ProtectFacts): boolean =>
+  log !== false && hasLog(facts) && (logSchedule ?? (scheduleOf(facts) ?? saved)?.spec.log) !== undefined;
 
 /**
  * Plans the objects that protect a workload.
@@ -178,7 +186,7 @@ export function planProtection(options: Order, facts: ProtectFacts): Protection 
   const manager = recognized?.manager ?? failoverManagerOf(set, profile?.name);
   // Reuse an existing PodDisruptionBudget, because a second budget for the same pods would make every eviction fail.
   const budget = budgets.find(({ spec }) => selects(spec.selector, set.spec.template.metadata?.labels));
-  const found = schedules.find((each) => backsUp(each, set));
+  const found = scheduleOf(facts);
   const addsLog = found && isMarked(found) && found.spec.log === undefined ? logSchedule : undefined;
   const existing = found && addsLog ? { ...found, spec: { ...found.spec, log: { schedule: addsLog } } } : found;
   const invalid = existing && addsLog && specError(existing.spec);
@@ -209,7 +217,7 @@ export function planProtection(options: Order, facts: ProtectFacts): Protection 
     apart.length > 0 && gap.PartnersUncovered({ sets: apart }),
     set.spec.replicas === 1 && !data?.partners?.length && gap.SingleMember({}),
     ...drainGaps(facts, facts.awaitsShell ? undefined : policy),
-    ...scheduleGaps(schedule, profile, options.whyNoLog),
+    ...scheduleGaps(schedule, profile, options),
   ].flatMap((each) => each || []);
   const lacksKeys = options.identity !== undefined || (existing ?? options.credentialsSecret) === undefined;
   const grants = schedule && lacksKeys ? grantsFor(schedule, options.identity) : [];

@@ -13,7 +13,7 @@ import { readInstallation } from '../operator/install/installation.ts';
 import { type OperatorStatus, statusOf } from '../operator/install/status.ts';
 import { readCa } from '../schedules/store-entries.ts';
 import { podsIn } from '../workload/pods/claims.ts';
-import type { ProtectOptions } from './options.ts';
+import type { KeyPlan, ProtectOptions } from './options.ts';
 import { gap } from './reasons.ts';
 
 /** Why no operator would act on objects in this namespace. Null if an operator serves the namespace. */
@@ -59,11 +59,15 @@ function checkKey(secret: KubeObject, { encryptionKey, test }: BackupSchedule['s
     throw new OperationError(`${source} has only public keys, and the restore test needs the secret key`);
 }
 
-async function checkSecrets({ client }: Context, { metadata, spec }: BackupSchedule): Promise<readonly Reason[]> {
+async function checkSecrets(
+  { client }: Context,
+  { metadata, spec }: BackupSchedule,
+  toCreate?: string,
+): Promise<readonly Reason[]> {
   const { namespace = '' } = metadata;
   const unchecked: Reason[] = [];
   for (const name of new Set([spec.credentialsSecret, spec.encryptionKey?.secret])) {
-    if (name === undefined) continue;
+    if (name === undefined || name === toCreate) continue;
     const secret = await client.get<KubeObject>({ ...SECRETS, namespace }, name).catch((error: unknown) => {
       if (isMissing(error)) throw new OperationError(`Secret ${name} not found in namespace ${namespace}`);
       return unlessForbidden(error);
@@ -83,9 +87,10 @@ export async function checkJobs(
   context: Context,
   set: StatefulSet,
   schedule: BackupSchedule,
+  key?: KeyPlan,
 ): Promise<readonly Reason[]> {
   const { storeClaim, storeCA } = schedule.spec;
-  const unchecked = await checkSecrets(context, schedule);
+  const unchecked = await checkSecrets(context, schedule, key?.createsSecret ? key.secret : undefined);
   const why = storeClaim && whyNoStore(storeClaim, await podsIn(context, set.metadata.namespace ?? ''), [set]);
   if (why) throw new OperationError(why);
   const ca = storeCA && (await readCa(context, set.metadata.namespace ?? '', storeCA).catch(unlessForbidden));

@@ -12,6 +12,7 @@ import {
 } from '../base/context.ts';
 import type { Reason } from '../base/reason.ts';
 import { check } from '../check/check.ts';
+import { accepting } from '../custody/risks.ts';
 import { describeObject } from '../operator/install/owned.ts';
 import { backsUp } from '../workload/schedules.ts';
 import { whyBackupsFail } from './backup-method.ts';
@@ -21,26 +22,36 @@ import { firstBackup } from './first-backup.ts';
 import { type Gates, readGates, withLaterHealth } from './gates.ts';
 import { annotate } from './identify.ts';
 import { fittedToQuota } from './job-room.ts';
-import { defaultLog, LogRefused, whyNoLog } from './log.ts';
+import { widened } from './job-rules.ts';
+import { planKey, provideKey } from './key.ts';
+import { chooseLog } from './log.ts';
+import { LogSettings } from './log-settings.ts';
 import { loginRole } from './login-role.ts';
-import { isMarked, manifestOf, marked } from './manifests.ts';
+import { hasDeclinedLog, isMarked, LOG_DECLINED, manifestOf, marked } from './manifests.ts';
 import type { Order, ProtectOptions, ProtectPlan, ProtectResult } from './options.ts';
 import { adopt, ownedBy, untilCollected } from './ownership.ts';
-import { isLogOpen, planProtection } from './plan.ts';
+import { planProtection } from './plan.ts';
 import { checkJobs, checkOperator } from './preflight.ts';
 import { proveSchedule } from './prove.ts';
 import { readExisting, readFacts, readNamespace, targetFor } from './read.ts';
 import { gap } from './reasons.ts';
 import { checkAccepted, checkIdentity, readAccess } from './store-access.ts';
+import { twinClasses } from './twin-classes.ts';
 import { undo } from './undo.ts';
-import { isSuspect } from './verdict.ts';
+import { isHarmful, isSuspect } from './verdict.ts';
 
 const isSchedule = ({ kind }: KubeObject): boolean => kind === 'BackupSchedule';
 
-async function makePlan(context: Context, options: ProtectOptions): Promise<ProtectPlan> {
+/** A plan, and what carries out the part of it that is not an object. */
+interface Prepared {
+  readonly plan: ProtectPlan;
+  readonly settings: LogSettings;
+}
+
+async function makePlan(context: Context, options: ProtectOptions): Promise<Prepared> {
   const ofOperator = await checkOperator(context, options);
   const facts = await readFacts(context, options);
-  const log = isLogOpen(options, facts) ? await defaultLog(context, facts.set, options) : {};
+  const { settings, gaps: ofLog, ...log } = await chooseLog(context, options, facts);
   const addsSchedule = options.store !== undefined && !facts.schedules.some((each) => backsUp(each, facts.set));
   const access = addsSchedule ? await readAccess(context, options) : undefined;
   const { wanted: unmarked, unprotected, ...plan } = planProtection({ ...options, ...log, access }, facts);
@@ -50,7 +61,8 @@ async function makePlan(context: Context, options: ProtectOptions): Promise<Prot
   const fitted = await Promise.all(
     unmarked.map((each) => (isNew(each) ? fittedToQuota(context, facts.set, each as BackupSchedule) : each)),
   );
-  const wanted = [...(await loginRole(context, facts, policy)), ...fitted].map(marked);
+  const classes = await twinClasses(context, facts, fitted.find(isSchedule) as BackupSchedule | undefined);
+  const wanted = [...(await loginRole(context, facts, policy)), ...classes, ...fitted].map(marked);
   await untilCollected(context, await readNamespace(context, options.namespace), wanted);
   const found = await Promise.all(wanted.map((object) => readExisting(context, object)));
   const leaving = wanted.find((_, index) => found[index]?.metadata.deletionTimestamp);
@@ -64,30 +76,37 @@ async function makePlan(context: Context, options: ProtectOptions): Promise<Prot
   const tests = found[wanted.findIndex(({ kind }) => kind === 'Namespace')];
   if (tests && tests.metadata.labels?.[TEST_LABEL] !== 'true')
     throw new OperationError(`namespace ${tests.metadata.name} exists, and lacks the label ${TEST_LABEL}=true`);
-  const schedule = wanted.find(({ kind }) => kind === 'BackupSchedule');
-  const ofJobs = schedule === undefined ? [] : await checkJobs(context, facts.set, schedule as BackupSchedule);
+  const schedule = wanted.find(isSchedule) as BackupSchedule | undefined;
+  const { keyFile } = options;
+  const key = schedule && keyFile !== undefined ? await planKey(context, schedule, keyFile) : undefined;
+  const ofJobs = schedule === undefined ? [] : await checkJobs(context, facts.set, schedule, key);
+  const wider = wanted.map((object, index) => {
+    const live = found[index];
+    return live && isMarked(live) ? widened(live, object) : undefined;
+  });
+  const widen = wider.flatMap((each) => each ?? []);
   const obstacle = schedule && !found[wanted.indexOf(schedule)] && (await whyBackupsFail(context, facts));
   const ofMethod = obstacle ? [gap.BackupsWouldFail({ why: obstacle })] : [];
   if (ofMethod[0] && !options.dryRun)
     throw new OperationError(`${ofMethod[0].message}\nTo set up the rest, omit --store`);
-  const shipsLog = schedule !== undefined && options.logSchedule !== undefined;
-  // The check may write a mark to the log, which a dry run must not do.
-  const why = shipsLog && !options.dryRun && !facts.awaitsShell && (await whyNoLog(context, facts.set));
-  if (why) throw new LogRefused(why);
-  const ofLog = shipsLog && options.dryRun ? [gap.NotChecked({ what: 'whether the log can be shipped' })] : [];
   const manifests = wanted.flatMap((object, index) => {
     const live = found[index];
     return live ? (isMarked(live) ? manifestOf(object, live) : []) : object;
   });
-  return {
+  const shown = settings.map(({ member, name, value, undoWith }) => ({ member, name, value, undoWith }));
+  const whole = {
     ...plan,
+    ...(shown.length > 0 && { settings: shown }),
+    ...(key && { key }),
+    ...(widen.length > 0 && { widen }),
     manifests,
     create: wanted.filter((_, index) => found[index] === null),
     keep: wanted
-      .filter((each, index) => found[index] !== null && !(plan.addsLog && each === schedule))
+      .filter((each, index) => found[index] !== null && !wider[index] && !(plan.addsLog && each === schedule))
       .map(describeObject),
     unprotected: [...ofOperator, ...ofMethod, ...ofJobs, ...ofLog, ...unprotected],
   };
+  return { plan: whole, settings: new LogSettings(context, facts.set, settings) };
 }
 
 async function createOne(context: Context, object: KubeObject, dryRun: boolean): Promise<KubeObject> {
@@ -98,10 +117,12 @@ async function createOne(context: Context, object: KubeObject, dryRun: boolean):
 }
 
 /** Returns a plan that the API server and the user accept. `earlier` is one that the user has already accepted. */
-async function agreedPlan(context: Context, options: ProtectOptions, earlier?: ProtectPlan): Promise<ProtectPlan> {
+async function agreedPlan(context: Context, options: ProtectOptions, earlier?: ProtectPlan): Promise<Prepared> {
   const nothing = earlier ? 'no object was created' : 'nothing was changed';
-  const plan = await unlessCancelled(context.signal, makePlan(context, options)).catch(failedTo(context, nothing));
-  if (options.dryRun || isDeepStrictEqual(plan.create, earlier?.create)) return plan;
+  const prepared = await unlessCancelled(context.signal, makePlan(context, options)).catch(failedTo(context, nothing));
+  const { plan } = prepared;
+  const isAgreed = isDeepStrictEqual([plan.create, plan.settings], [earlier?.create, earlier?.settings]);
+  if (options.dryRun || isAgreed) return prepared;
   // Try a server-side dry run first, but leave out role bindings and objects in other namespaces. Their dry run would
   // fail, because they need a role or namespace that has not been created yet.
   const independent = plan.create.filter(
@@ -116,7 +137,7 @@ async function agreedPlan(context: Context, options: ProtectOptions, earlier?: P
   if (hasEffect && options.confirm !== undefined && !(await options.confirm(plan)))
     throw new OperationError(`cancelled; ${nothing}`);
   // A lent shell changes the pods, so a login that needs one can be tried only now.
-  return plan.lendsShell && !earlier ? agreedPlan(lending(context), options, plan) : plan;
+  return plan.lendsShell && !earlier ? agreedPlan(lending(context), options, plan) : prepared;
 }
 
 type Effects = Pick<ProtectResult, 'gatesRollouts' | 'gatesDrains' | 'backup' | 'manifests' | 'unprotected'>;
@@ -145,6 +166,15 @@ async function observe(context: Context, options: ProtectOptions, plan: ProtectP
   };
 }
 
+/** Adds the log to an existing schedule, or notes there that the user has declined it. */
+async function recordLogChoice({ client }: Context, { log }: Order, plan: ProtectPlan): Promise<void> {
+  const { namespace, schedule, addsLog, manifests } = plan;
+  const patch = (change: object) => client.patch({ ...BACKUP_SCHEDULES, namespace }, schedule!, 'merge', change);
+  const isNewlyDeclined = log === false && manifests.some((each) => isSchedule(each) && !hasDeclinedLog(each));
+  if (addsLog !== undefined) await patch({ spec: { log: { schedule: addsLog } } });
+  if (isNewlyDeclined) await patch({ metadata: { annotations: LOG_DECLINED } });
+}
+
 async function findings(
   given: OperationContext,
   { namespace, name, kind }: ProtectOptions,
@@ -166,8 +196,8 @@ async function findings(
  * @throws OperationError
  */
 export async function protect(options: ProtectOptions, given: OperationContext): Promise<ProtectResult> {
-  const context = contextOf(given);
-  const plan = await agreedPlan(context, options);
+  const context = accepting(contextOf(given), options);
+  const { plan, settings } = await agreedPlan(context, options);
   const ungated = { gatesRollouts: false, gatesDrains: false };
   if (options.dryRun) return { ...plan, ...ungated, done: false, backup: null };
   const home = await readNamespace(context, plan.namespace);
@@ -175,11 +205,24 @@ export async function protect(options: ProtectOptions, given: OperationContext):
     await annotate(context, options, plan.addsProfile).catch(failedTo(context, `cannot annotate ${plan.name}`));
   const created: KubeObject[] = [];
   const takeBack = async (): Promise<readonly Reason[]> => {
-    const left = await undo(context, created);
+    const left = [...(await undo(context, created)), ...(await settings.undo())];
     if (plan.addsProfile !== undefined) await annotate(context, options, null);
     return left;
   };
   let gates: Gates = { ...ungated, gaps: [] };
+  const prepare = async (): Promise<void> => {
+    if (plan.key !== undefined) created.push(...(await provideKey(context, plan.namespace, plan.key)));
+    await settings.make();
+    for (const role of plan.widen ?? [])
+      await context.client
+        .update(targetFor(role), role)
+        .catch(failedTo(context, `cannot update ${describeObject(role)}`));
+  };
+  await prepare().catch(async (error: Error) => {
+    const left = await takeBack();
+    context.signal.throwIfAborted();
+    throw new OperationError([error, ...left].map(({ message }) => message).join('\n'), { cause: error });
+  });
   try {
     for (const object of plan.create) created.push(await createOne(context, ownedBy(home, object), false));
     if (plan.policy !== null) gates = await readGates(context, options, plan.policy);
@@ -190,10 +233,7 @@ export async function protect(options: ProtectOptions, given: OperationContext):
     throw new OperationError(lines.join('\n'), { cause: error });
   }
   const unowned = await adopt(context, home, plan.manifests);
-  if (plan.addsLog !== undefined)
-    await context.client.patch({ ...BACKUP_SCHEDULES, namespace: plan.namespace }, plan.schedule!, 'merge', {
-      spec: { log: { schedule: plan.addsLog } },
-    });
+  await recordLogChoice(context, options, plan);
   const result = { ...plan, ...(await observe(context, options, plan, gates)), done: true };
   if (result.backup?.state === 'failed' && isOnTrial(plan, options))
     return {
@@ -208,8 +248,8 @@ export async function protect(options: ProtectOptions, given: OperationContext):
         ...plan.unprotected.filter(({ reason }) => POSSIBLE_CAUSES.includes(reason)),
       ],
     };
-  return {
-    ...result,
-    unprotected: [...result.unprotected, ...plan.unprotected, ...unowned, ...(await findings(given, options))],
-  };
+  const hasLostLog = result.manifests.some((each) => isSchedule(each) && each.spec.log === undefined);
+  const left = hasLostLog ? await settings.undo() : [];
+  const gaps = [...result.unprotected, ...plan.unprotected, ...unowned, ...left, ...(await findings(given, options))];
+  return { ...result, unprotected: [...gaps.filter((each) => !isHarmful(each)), ...gaps.filter(isHarmful)] };
 }

@@ -25,9 +25,15 @@ export const gap = reasons({
   SingleMember: (_: None) => 'there is one member, so every restart is downtime, and a lost volume needs a restore',
   NoBackups: (_: None) => 'there are no backups. Pass --store',
   StoreInCluster: (p: { claim: string }) => `the backups are on claim ${p.claim}, and are lost with the namespace`,
-  NotEncrypted: (_: None) => "the backups, which include the pods' Secrets, are not encrypted",
-  NoLogShipping: (p: { why?: string | undefined; advice?: string }) =>
-    `writes since the last backup cannot be restored, because the log is not shipped${p.why ? `: ${p.why.replace(/\.$/, '')}` : ''}${p.advice ? `. ${p.advice}` : ''}`,
+  NotEncrypted: (_: None) =>
+    "the backups are not encrypted, so they leave out the values of the pods' Secrets. A new schedule gets a key with --key-file",
+  NoLogShipping: (p: { why?: string | undefined }) =>
+    `writes since the last backup cannot be restored, because the log is not shipped${p.why ? `: ${p.why.replace(/\.$/, '')}` : ''}. Run this again after the change, or pass --no-log to do without the log`,
+  LogDeclined: (_: None) =>
+    `as you chose, the log is not shipped, so a restore returns to the last backup. To ship it, run this again with --log-schedule '*/3 * * * *'`,
+  LogUnproven: (_: None) => 'the restore test is not known to have replayed the log',
+  RunHarmed: (p: { task: string; harm: string }) => `the ${p.task} found: ${p.harm}`,
+  OmissionAccepted: (p: { name: string; why: string }) => `as you accepted, the backup leaves out ${p.name}: ${p.why}`,
   DeploymentUngated: (_: None) => 'rollouts and drains of a Deployment are not gated',
   NoRestoreTest: (p: { schedule: string }) => `BackupSchedule ${p.schedule} has no restore test`,
   ScheduleSuspended: (p: { schedule: string }) => `BackupSchedule ${p.schedule} is suspended`,

@@ -4,6 +4,7 @@ import { type Context, contextOf, failedTo, type OperationContext } from '../bas
 import { DATA_POLICIES, type DataPolicy } from '../base/data-policy.ts';
 import { nullIfMissing } from '../base/reads.ts';
 import { waitUntil } from '../changes/wait.ts';
+import { accepting } from '../custody/risks.ts';
 import { onlyClientsAffected } from '../policy/client-trouble.ts';
 import { resourceOf } from '../workload/workload.ts';
 import type { Order, ProtectResult } from './options.ts';
@@ -54,7 +55,7 @@ async function protectAgain(context: Context, plan: RecoveryPlan, given: Operati
 
 /** The steps that `recover` would take. Changes nothing. @throws OperationError if it would be refused */
 export async function planRecover(options: RecoverOptions, given: OperationContext): Promise<RestorePlan> {
-  const context = contextOf(given);
+  const context = accepting(contextOf(given), options);
   const { stored, choice, order, secrets, silence, isRestored } = await planRecovery(context, options);
   const plan = isRestored
     ? { path: stored.address, namespace: order.namespace, resumes: true, steps: [], notRestored: [], warnings: [] }
@@ -79,11 +80,12 @@ export async function planRecover(options: RecoverOptions, given: OperationConte
  * @throws OperationError; CheckFailed if the restored data is wrong
  */
 export async function recover(options: RecoverOptions, given: OperationContext): Promise<RecoverResult> {
-  const context = contextOf(given);
+  const context = accepting(contextOf(given), options);
   const plan = await planRecovery(context, options).catch(failedTo(context, 'nothing was changed'));
   const subject = `${plan.order.namespace}/${plan.order.name}`;
   if (plan.isRestored)
     context.warn(
+      'next-step',
       `${subject} was restored earlier, so its data stays as it is. To replace that, pass --in-place without --protect`,
     );
   const restored = plan.isRestored ? null : await restore({ ...options, ...plan.choice, scheduleFollows: true }, given);

@@ -96,6 +96,7 @@ function warnOfOtherKeys({ warn }: Context, { backup }: StoredBackup, keyFile: s
   const now = keyIdsOf(readKeys(keyFile).recipients);
   if (now.join() !== before.join())
     warn(
+      'next-step',
       `the backup is encrypted for the keys ${before.join(', ')}, but ${keyFile} has ${now.join(', ')}. A missing key Secret is created from that file, so add any other recipients to it, and remove retired keys`,
     );
 }
@@ -136,7 +137,10 @@ export async function planRecovery(context: Context, options: RecoverOptions): P
     const isShared = addressOf(existing.spec, namespace).replace(/\/+$/, '') === source;
     const silence = isShared ? await silenceOf(context, found, saved?.spec, options) : undefined;
     if (silence === null)
-      warn(`${unknown}, so that one is not marked as replaced. If it is gone, run this again with --source-is-gone`);
+      warn(
+        'next-step',
+        `${unknown}, so that one is not marked as replaced. If it is gone, run this again with --source-is-gone`,
+      );
     const secrets = isShared ? await missingSecretsOf(context, existing, keyFile) : [];
     return { ...common, order: subject, secrets, ...(silence && { silence }) };
   }
@@ -144,7 +148,7 @@ export async function planRecovery(context: Context, options: RecoverOptions): P
     .then(() => addressOf(jobStoreOf(protectStore ?? source, namespace), namespace))
     .catch(advising('Name one with --protect-store'));
   for (const { name } of all.filter((each) => each !== saved))
-    warn(`BackupSchedule ${name} is not restored. Apply it again`);
+    warn('next-step', `BackupSchedule ${name} is not restored. Apply it again`);
   const wanted = {
     ...subject,
     store,
@@ -158,7 +162,7 @@ export async function planRecovery(context: Context, options: RecoverOptions): P
   // The earlier retention rules are unknown, and the default ones could delete what those kept.
   const keepsAll = saved === undefined && store === source;
   if (saved === undefined)
-    warn(
+    context.note(
       `the backup records no schedule, so the new one has the default times${keepsAll ? ', and deletes nothing until you add spec.retention' : ''}`,
     );
   const plan = {

@@ -67,6 +67,7 @@ export async function succeedSource(context: Context, plan: RecoveryPlan): Promi
     context.signal.throwIfAborted();
     // The Jobs may have credentials that can write, and backups must resume.
     context.warn(
+      'next-step',
       `the source could not be marked as replaced (${(error as Error).message}). With write access to the store, run "perdure backup" once with --take-over`,
     );
   }

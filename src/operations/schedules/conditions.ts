@@ -58,6 +58,10 @@ function succeeding(
       reason: 'RunFailed',
       message: failing.map((task) => `${task}: ${tasks[task]?.error}`).join('\n'),
     };
+  const harms = TASKS.flatMap((task) =>
+    schedule.spec[task] && tasks[task]?.harm ? `${task}: ${tasks[task].harm}` : [],
+  );
+  if (harms.length > 0) return { type, status: 'False', reason: 'HarmFound', message: harms.join('\n') };
   const { lastSuccessTime } = tasks.backup ?? {};
   if (lastSuccessTime === undefined)
     return { type, status: 'Unknown', reason: 'NoRunYet', message: 'no run has ended yet' };

@@ -103,12 +103,13 @@ class Draft {
 
 function recordSuccess(draft: Draft, task: Task, run: ActiveRun, job: Extract<JobState, { report: RunReport }>): void {
   const { startedAt, endedAt, report } = job;
-  const { path, consistency, retentionWarning, onlyBaseVerified, rtoSeconds } = report;
+  const { path, consistency, retentionWarning, onlyBaseVerified, rtoSeconds, harm } = report;
   const verified = report.verified === true || onlyBaseVerified === true;
   const lastSeconds = Math.ceil((parseTime(endedAt) - parseTime(startedAt)) / 1000);
-  draft.change(task, { lastSuccessTime: endedAt, lastSeconds, silentRuns: undefined, error: undefined });
+  draft.change(task, { lastSuccessTime: endedAt, lastSeconds, silentRuns: undefined, error: undefined, harm });
   draft.count(task, 'succeeded');
-  if (task !== 'log')
+  if (harm !== undefined) draft.events.push({ type: 'Warning', reason: 'HarmFound', message: harm });
+  else if (task !== 'log')
     draft.events.push({ type: 'Normal', reason: `${EVENT_NAMES[task]}Succeeded`, message: path ?? `Job ${run.job}` });
   if (task === 'test') {
     const lastTest = {

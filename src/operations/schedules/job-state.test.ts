@@ -26,3 +26,17 @@ it.each([
   };
   expect((await jobStateOf(client, 'shop', 'job')).holdUp?.kind).toBe(kind);
 });
+
+it.each([
+  ['{"path":"p","harm":"a gap"}', { is: 'succeeded', report: { path: 'p', harm: 'a gap' } }],
+  ['{"path":"p"}', { is: 'succeeded', report: { harm: expect.any(String) } }],
+  ['sh: syntax error', { is: 'failed' }],
+])('keeps the result of a run that exits with 2 and reports %s', async (message, state) => {
+  const containerStatuses = [{ name: 'perdure', state: { terminated: { exitCode: 2, message } } }];
+  const conditions = [{ type: 'Failed', status: 'True', lastTransitionTime: '2026-01-01T00:00:00Z' }];
+  const client = {
+    get: async () => ({ metadata: {}, status: { conditions } }),
+    list: async () => ({ items: [{ metadata: {}, status: { containerStatuses } }] }),
+  };
+  expect(await jobStateOf(client, 'shop', 'job')).toMatchObject(state);
+});

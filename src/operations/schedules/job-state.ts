@@ -6,6 +6,7 @@ import { isStatus } from '../../schema/status.ts';
 import type { HoldUp, RunReport } from '../base/backup-schedule.ts';
 import type { Condition, Pod } from '../base/observed.ts';
 import { shortened } from '../base/text.ts';
+import { HARMED } from '../base/warning.ts';
 import { isNodeDown } from '../workload/pods/dead-nodes.ts';
 import { JOB_CONTAINER } from '../workload/pods/helper-pod.ts';
 import { isLost } from '../workload/pods/lost.ts';
@@ -33,6 +34,14 @@ function reportOf(pods: readonly Pod[], hasSucceeded: boolean): RunReport {
     .sort((a, b) => compareText(b.finishedAt ?? '', a.finishedAt ?? ''));
   const text = last?.message?.trim() ?? '';
   return parsedObject<RunReport>(text) ?? (hasSucceeded || text === '' ? {} : { error: text.slice(-MAX_ERROR_LENGTH) });
+}
+
+/** The report of a run that did its work, but found a harm. Other programs exit with 2 too, but leave no report. */
+function harmedReportOf(pods: readonly Pod[]): RunReport | undefined {
+  const exit = pods.map(exitOf).find((each) => each?.exitCode === HARMED);
+  const report = parsedObject<RunReport>(exit?.message?.trim() ?? '');
+  if (!report || report.error !== undefined) return undefined;
+  return { harm: "its result is not confirmed; see the Job's log", ...report };
 }
 
 /** Why the pod of an unfinished Job is doing no work. Its Ready condition says nothing, because helpers are never Ready. */
@@ -80,6 +89,8 @@ export async function jobStateOf(client: Client, namespace: string, name: string
     return { is: 'running', holdUp: holdUpOf(pod, isOnDeadNode), podlessSince };
   }
   const ended = { startedAt: job.metadata.creationTimestamp ?? '', endedAt, ...(exit && { heldOpen: name }) };
+  const harmed = harmedReportOf(pods);
+  if (harmed !== undefined) return { is: 'succeeded', ...ended, report: harmed };
   const hasSucceeded = end?.type === 'Complete' || exit?.exitCode === 0;
   const report = reportOf(pods, hasSucceeded);
   if (hasSucceeded) return { is: 'succeeded', ...ended, report };

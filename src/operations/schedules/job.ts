@@ -13,6 +13,7 @@ import {
   type Task,
 } from '../base/backup-schedule.ts';
 import type { StatefulSet } from '../base/observed.ts';
+import { HARMED } from '../base/warning.ts';
 import { largest } from '../workload/claims.ts';
 import {
   helperPod,
@@ -79,6 +80,7 @@ export function commandOf(
   const source = [`--namespace=${metadata.namespace}`, '--', `${kind}/${name}`, store];
   if (task === 'log') return ['perdure', 'backup', ...common, '--log', ...source];
   const pods = [`--mover-image=${moverImage}`, `--pending-timeout=${durationMs(spec.pendingTimeout ?? '10m') / 1000}s`];
+  const accepted = (spec.accept ?? []).flatMap((id) => option('accept', id));
   if (task === 'test') {
     const where = test?.namespace === undefined ? '--test' : `--test-in=${test.namespace}`;
     const path = `${store.replace(/\/+$/, '')}/${name}`;
@@ -87,6 +89,7 @@ export function commandOf(
       'restore',
       ...common,
       ...pods,
+      ...accepted,
       where,
       ...option('storage-class', test?.storageClass),
       '--',
@@ -99,6 +102,7 @@ export function commandOf(
       'backup',
       ...common,
       ...pods,
+      ...accepted,
       `--unless-since=${dueAt}`,
       ...(backup.physical ? ['--physical'] : []),
       ...(backup.withSecrets ? ['--with-secrets'] : []),
@@ -210,6 +214,10 @@ export function jobFor(
       backoffLimit: task === 'backup' ? 2 : 0,
       activeDeadlineSeconds: Math.max(1, durationMs(timeout) / 1000),
       podReplacementPolicy: 'Failed',
+      // A retry would find the stored backup, and succeed without the harm.
+      podFailurePolicy: {
+        rules: [{ action: 'FailJob', onExitCodes: { containerName: JOB_CONTAINER, operator: 'In', values: [HARMED] } }],
+      },
       template: { metadata: { ...helper.metadata, annotations }, spec: helper.spec },
     },
   };

@@ -37,3 +37,13 @@ export function fromBech32(text: string): { readonly kind: string; readonly byte
   if (bits > 4 || (held & ((1 << bits) - 1)) !== 0) return null;
   return { kind, bytes: Buffer.from(bytes) };
 }
+
+export function toBech32(kind: string, bytes: Buffer): string {
+  const bits = [...bytes].map((byte) => byte.toString(2).padStart(8, '0')).join('');
+  const values = (bits.match(/.{1,5}/g) ?? []).map((group) => Number.parseInt(group.padEnd(5, '0'), 2));
+  const codes = [...kind].map((letter) => letter.charCodeAt(0));
+  const prefix = [...codes.map((code) => code >> 5), 0, ...codes.map((code) => code & 31)];
+  const sum = polymod([...prefix, ...values, 0, 0, 0, 0, 0, 0]) ^ 1;
+  const checksum = [25, 20, 15, 10, 5, 0].map((shift) => (sum >>> shift) & 31);
+  return `${kind}1${[...values, ...checksum].map((value) => LETTERS[value]).join('')}`;
+}

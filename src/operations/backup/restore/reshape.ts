@@ -9,7 +9,10 @@ import { volumesOf } from '../../workload/volumes.ts';
 import { isWorkload } from '../../workload/workload.ts';
 
 /** Changes each claim and claim template. `volume` is the name of the claim's volume in the pod spec. */
-function withClaims(objects: readonly KubeObject[], change: (claim: KubeObject, volume: string) => KubeObject) {
+export function withClaims(
+  objects: readonly KubeObject[],
+  change: (claim: KubeObject, volume: string) => KubeObject,
+): readonly KubeObject[] {
   const volumes = volumesOf(objects.find(isWorkload) as unknown as StatefulSet, '');
   return objects.map((object) => {
     const { kind, metadata, spec } = object;

@@ -6,6 +6,7 @@ import { selects } from '../../base/facts/selects.ts';
 import { deleteIfMarked } from '../../custody/created.ts';
 import { deleteObject, deleteOwn } from '../../custody/effects.ts';
 import { findJournal } from '../../custody/journal.ts';
+import { reportLeftBehind, reportRetained } from '../../custody/left-behind.ts';
 import { ofRestored } from '../../custody/permits.ts';
 import type { Created } from '../../custody/record.ts';
 import { leaderRecords } from '../../workload/leader-records.ts';
@@ -41,23 +42,13 @@ function untilPodsAreGone(context: Context, { namespace, set }: Target): Promise
  * warning.
  */
 export async function rollBack(context: Context, target: Target, { token, created }: RestoreState): Promise<void> {
-  const { client, warn } = context;
-  const { namespace, set, objects } = target;
-  const retaining = objects
-    .filter((each) => each.reclaimPolicy === 'Retain')
-    .map(({ metadata }) => metadata.name ?? '');
+  const { client } = context;
+  const { namespace, set } = target;
   const failed =
     ({ target: where, name }: Created) =>
-    (error: Error) =>
-      void warn(`${where.resource}/${name} may be left behind: ${error.message}`);
-  // Warn if the StorageClass retains volumes, because every restore test would then leave a copy of the database
-  // behind.
-  const onRetained = ({ spec }: KubeObject): void => {
-    if (retaining.includes(spec.storageClassName))
-      warn(
-        `PersistentVolume ${spec.volumeName} keeps a copy of the data, because its class retains it. Use --storage-class to choose another.`,
-      );
-  };
+    (error: Error): void =>
+      reportLeftBehind(context, { target: where, name }, error);
+  const onRetained = (claim: KubeObject): void => reportRetained(context, claim);
   const remove = (each: Created): Promise<boolean> => deleteIfMarked(context, each, token, onRetained);
 
   const removed: Created[] = [];

@@ -39,6 +39,7 @@ import { withoutPublicAddresses } from './public-addresses.ts';
 import { renamed } from './rename.ts';
 import { inClass, resized, type Sizes, sizeFor, testLayoutOf, withLayout } from './reshape.ts';
 import { loadedMembers, type Storage, storageOf } from './storage.ts';
+import { inTemporaryClasses } from './test-classes.ts';
 
 /** The label that allows a restore test to overwrite and delete objects in a namespace. */
 export const TEST_LABEL = 'perdure.dev/restore-test';
@@ -210,6 +211,7 @@ export async function targetOf(
     const found = context.client.get<KubeObject>(STORAGE_CLASSES, storageClass);
     saved = inClass(saved, await found.catch(failedTo(context, '--storage-class')));
   }
+  if (test) saved = await inTemporaryClasses(context, saved);
   const { volumeLayout = test ? testLayoutOf(saved) : undefined } = choices;
   if (volumeLayout !== undefined && !inPlace) saved = withLayout(saved, volumeLayout);
   const profile = await profileIn(context, saved, backup);

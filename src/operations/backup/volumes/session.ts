@@ -7,6 +7,7 @@ import type { StatefulSet } from '../../base/observed.ts';
 import { nullIfMissing } from '../../base/reads.ts';
 import { deleteIfMarked, type Recorded } from '../../custody/created.ts';
 import { abandonedJournal, Journal } from '../../custody/journal.ts';
+import { reportLeftBehind, reportRetained } from '../../custody/left-behind.ts';
 import type { JournalState } from '../../custody/record.ts';
 import { type MoverOptions, Movers } from '../../movers/mover.ts';
 import { beginLease } from '../../workload/transfer/lease.ts';
@@ -35,13 +36,10 @@ export interface Session extends Recorded {
 }
 
 async function deleteCreated(context: Context, { created, token }: JournalState): Promise<void> {
-  const onRetained = ({ spec: { volumeName } }: KubeObject): void =>
-    context.warn(
-      `PersistentVolume ${volumeName} keeps a temporary copy of the data, because its reclaim policy could not be changed. Allow backups to patch persistentvolumes, and delete this one with: kubectl patch pv ${volumeName} -p '{"spec":{"persistentVolumeReclaimPolicy":"Delete"}}'`,
-    );
+  const onRetained = (claim: KubeObject): void => reportRetained(context, claim);
   for (const each of created.toReversed())
     await deleteIfMarked(context, each, token, onRetained).catch((error: Error) =>
-      context.warn(`${each.target.resource}/${each.name} may be left behind: ${error.message}`),
+      reportLeftBehind(context, each, error),
     );
 }
 
@@ -51,11 +49,11 @@ async function finishAbandoned(context: Context, namespace: string, state: Sessi
   const { pod, uid, hook } = state.postHook;
   const found = await context.client.get({ ...PODS, namespace }, pod).catch(nullIfMissing);
   if (found?.metadata.uid !== uid) return;
-  const outcome = await runHook(context, namespace, pod, hook).then(
-    () => 'it was run now',
-    (error: Error) => `it failed now: ${error.message}`,
+  const ended = `the backup of ${state.startedAt} ended before the post hook of ${pod} had succeeded`;
+  await runHook(context, namespace, pod, hook).then(
+    () => context.note(`${ended}; it was run now`),
+    (error: Error) => context.harm('locked-out', `${ended}; it failed now: ${error.message}`),
   );
-  context.warn(`the backup of ${state.startedAt} ended before the post hook of ${pod} had succeeded; ${outcome}`);
 }
 
 /**
@@ -115,7 +113,10 @@ async function leasePause(context: Context, namespace: string, pod: string, { co
     secrets: {},
   }));
   const end = await beginLease(context.clock, member, { undo: command }).catch(({ message }: Error) =>
-    context.warn(`if this backup is killed, the post hook of ${pod} does not run until the next backup: ${message}`),
+    context.warn(
+      'fallback',
+      `if this backup is killed, the post hook of ${pod} does not run until the next backup: ${message}`,
+    ),
   );
   return async (): Promise<void> =>
     end?.().catch(failedTo(context, `${pod} may have run its post hook before the copy ended`));
@@ -140,7 +141,7 @@ export async function betweenHooks(
       within.signal.throwIfAborted();
       const message = `the ${stage} hook of ${pod.name} failed: ${(error as Error).message}`;
       if (!hook.isOptional) throw new Error(message);
-      context.warn(message);
+      context.warn('accepted', message);
       return false;
     }
   };
@@ -164,7 +165,7 @@ export async function betweenHooks(
     }
     await endLease?.();
   } catch (error) {
-    await runPost().catch(({ message }: Error) => context.warn(message));
+    await runPost().catch(({ message }: Error) => context.warn('unfinished', message));
     throw error;
   }
   return (await runPost()) && isQuiesced;

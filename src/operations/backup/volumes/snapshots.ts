@@ -9,6 +9,7 @@ import { create, type Recorded } from '../../custody/created.ts';
 import { largest } from '../../workload/claims.ts';
 import { isRejection } from '../../workload/pods/admit.ts';
 import { until } from '../../workload/pods/wait.ts';
+import { temporaryClassFor } from '../../workload/temporary-classes.ts';
 
 const GROUP = 'snapshot.storage.k8s.io';
 const SNAPSHOTS: ResourceId = { group: GROUP, version: 'v1', resource: 'volumesnapshots' };
@@ -81,7 +82,8 @@ export async function claimFromSnapshot(run: Recorded, { metadata, spec, status 
   const { namespace = '' } = metadata;
   const snapshot = await untilSnapshot(run, namespace, name, 'readyToUse', READY_MS);
   const storage = largest([spec.resources.requests.storage, status?.capacity?.storage, snapshot.status?.restoreSize]);
-  const { storageClassName, accessModes } = spec;
+  const { accessModes } = spec;
+  const { name: storageClassName } = await temporaryClassFor(run.context, spec.storageClassName);
   const dataSource = { apiGroup: GROUP, kind: 'VolumeSnapshot', name };
   const claim = {
     ...{ apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: { name } },

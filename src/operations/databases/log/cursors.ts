@@ -62,6 +62,7 @@ export const logByCursors = (driver: LogDriver): LogMethod => ({
   isVerbatim: false,
   needsLastPiece: true,
   needsRecover: false,
+  checkWrites: false,
   measure: async (member) => driver.measure?.(member),
   async whyUnusable(member) {
     const end = await driver.end(member, [], 'backup');

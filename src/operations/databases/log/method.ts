@@ -3,6 +3,7 @@ import { type Context, OperationError } from '../../base/context.ts';
 import type { Command } from '../backup-profile.ts';
 import type { Values } from '../cluster-backup.ts';
 import type { LogDriver, LogSource, ReplayAccess, Replayed } from '../log-driver.ts';
+import type { LogMembers, LogNeeds } from './settings.ts';
 import type { LogPlace, LogSpan } from './span.ts';
 
 /** The log cannot be continued until there is a new backup. */
@@ -102,6 +103,10 @@ export interface LogMethod extends Pick<LogDriver, 'measure'> {
   readonly needsLastPiece: boolean;
   /** `apply` leaves the rest of the replay to the profile's `recover` command. */
   readonly needsRecover: boolean;
+  /** `whyUnusable` writes a mark to the log. */
+  readonly checkWrites: boolean;
+  /** Only reads. A log has this if a running server can be given the settings that it needs. */
+  readonly needs?: ((members: LogMembers) => Promise<LogNeeds>) | undefined;
   /** Why the leader's settings keep its log from being shipped, or undefined if they allow it. */
   whyUnusable(member: LogLeader): Promise<string | undefined>;
   /** Call it before a backup is copied. `readEnds` lists the stored backups, newest first, and then the pieces. */

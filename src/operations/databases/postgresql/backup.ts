@@ -36,6 +36,7 @@ import surveyServerSql from './survey-server.sql?raw' with { type: 'text' };
 import target from './target.sh?raw' with { type: 'text' };
 import unreplayable from './unreplayable.sh?raw' with { type: 'text' };
 import verifyFiles from './verify-files.sh?raw' with { type: 'text' };
+import { walKeepSize } from './wal-keep-size.ts';
 
 /** Builds a command that runs in the container of the running server. */
 export const inServer = (scripts: readonly string[], ...args: readonly string[]): readonly string[] =>
@@ -137,6 +138,7 @@ export const postgresqlBackup: BackupProfile = {
       '{to}',
     ),
     keptBy: 'wal_keep_size',
+    needs: walKeepSize(inServer),
     unreplayable: inServer(['LOCATIONS=$1; shift', unreplayable], '{locations}', '{from}', '{term}', '{to}', '{since}'),
     batches: { room: onFiles([`echo $(($(stat -f -c '%a * %S' "$PGDATA/pg_wal/")))`]), replay: recovery('shutdown') },
   },

@@ -84,7 +84,7 @@ async function applyCrds(context: Context, options: InstallOptions): Promise<voi
   for (const crd of CRDS) {
     const release = helmReleaseOf(await read(crd).catch(nullIfMissing));
     if (release !== undefined)
-      context.warn(`updating CRDs that came with the Helm release ${release}; --set definitions=false leaves them`);
+      context.note(`updating CRDs that came with the Helm release ${release}; --set definitions=false leaves them`);
     await applyObject(context, crd);
   }
   await waitUntil({ context, options }, 'the CRDs are served', async () => {

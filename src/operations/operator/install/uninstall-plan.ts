@@ -90,16 +90,15 @@ export function planUninstall(facts: UninstallFacts): UninstallPlan {
 
 /**
  * Refuses to uninstall during a rollout or scale-down. A DataPolicy may be delaying it to protect data, and it would
- * continue unchecked without the operator.
+ * continue unchecked without the operator. The other risks leave a database half changed, or its clients on a former leader.
  * @throws OperationError
  */
 export function refuseUngated({ risks }: UninstallPlan, state: string): void {
-  const ungated = risks.filter(({ reason }) => reason === 'RolloutContinues' || reason === 'ScaleDownContinues');
-  if (ungated.length > 0)
+  if (risks.length > 0)
     throw new OperationError(
       [
         `${state}. Without the operator:`,
-        ...ungated.map(({ message }) => `  ${message}`),
+        ...risks.map(({ message }) => `  ${message}`),
         'That can lose data. Finish or undo it first, or pass --accept-risks',
       ].join('\n'),
     );

@@ -4,7 +4,8 @@
 # The order of the queries matters. The GTIDs are read after the time, so they cover every transaction up to that time.
 # The log files are listed last, so they contain all of those GTIDs.
 unavailable() { row unavailable "$1"; exit 0; }
-[ "$log_bin" = 1 ] || unavailable 'has no binary log. Start it with --log-bin'
+case $version in *MariaDB*) more=--binlog-format=ROW ;; *) more='--gtid-mode=ON --enforce-gtid-consistency=ON' ;; esac
+[ "$log_bin" = 1 ] || unavailable "has no binary log. Start it with --log-bin $more"
 case $version in
   *MariaDB*) id=@@server_id gtids="CONCAT(@@gtid_binlog_state, ',', @@gtid_slave_pos)" ;;
   5.* | 8.0.1[0-9]* | 8.0.2[0-5]*) unavailable 'is too old: point-in-time recovery needs MySQL 8.0.26' ;;
