@@ -156,6 +156,11 @@ spec:
                 suspend:
                   description: Start no run.
                   type: boolean
+                accept:
+                  description: The IDs of the risks that backups and restore tests accept, as with --accept.
+                  type: array
+                  items:
+                    type: string
                 backup:
                   description: Full backups. The first one starts at once.
                   type: object
@@ -274,6 +279,9 @@ spec:
                         error:
                           description: Why its latest run failed.
                           type: string
+                        harm:
+                          description: What its latest run found, if that finished with the exit status 2.
+                          type: string
                         succeeded:
                           description: How many runs succeeded.
                           type: integer
@@ -299,6 +307,9 @@ spec:
                         error:
                           description: Why its latest run failed.
                           type: string
+                        harm:
+                          description: What its latest run found, if that finished with the exit status 2.
+                          type: string
                         succeeded:
                           description: How many runs succeeded.
                           type: integer
@@ -323,6 +334,9 @@ spec:
                           format: date-time
                         error:
                           description: Why its latest run failed.
+                          type: string
+                        harm:
+                          description: What its latest run found, if that finished with the exit status 2.
                           type: string
                         succeeded:
                           description: How many runs succeeded.
