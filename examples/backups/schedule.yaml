@@ -30,7 +30,11 @@ metadata: { name: backups }
 rules:
   # The manifests.
   - apiGroups: [""]
-    resources: [configmaps, persistentvolumeclaims, pods, secrets, serviceaccounts, services]
+    resources: [configmaps, persistentvolumeclaims, pods, serviceaccounts, services]
+    verbs: [get, list]
+  # For one workload, get with resourceNames is enough.
+  - apiGroups: [""]
+    resources: [secrets]
     verbs: [get, list]
   - apiGroups: [apps, autoscaling, batch, networking.k8s.io, perdure.dev, policy, rbac.authorization.k8s.io]
     resources:

@@ -38,7 +38,7 @@ const save = (cluster = source, options = {}) =>
     backup({ namespace: 'default', name: 'db', store: source.store, keyFile: KEY_FILE, ...options }, context),
   );
 const run = (options = {}, operation = recover) =>
-  target.operate((context) => operation({ ...choice(), ...options }, context));
+  target.operate((context) => operation({ ...choice(), accept: ['own-credentials'], ...options }, context));
 
 let manifests: object[];
 async function deploy(cluster: TestCluster) {
@@ -91,6 +91,14 @@ it("brings the schedule back with the command's Secrets, also after a plain rest
     { key: readFileSync(KEY_FILE, 'base64') },
     { AWS_SECRET_ACCESS_KEY: btoa('mine') },
   ]);
+});
+
+it("does not copy the user's own credentials unasked", async () => {
+  await expect(run({ sourceIsGone: true, accept: [] })).rejects.toThrow('--accept own-credentials');
+  expect([await list(resources.STATEFUL_SETS), await list(resources.SECRETS)]).toEqual([[], []]);
+  await target.apply([{ apiVersion: 'v1', kind: 'Secret', metadata: { name: 's3' }, stringData: { A: 'theirs' } }]);
+  await run({ sourceIsGone: true, accept: [] });
+  expect(JSON.stringify(await list(resources.SECRETS))).not.toContain(btoa('mine'));
 });
 
 it('changes nothing if it is refused or a dry run, and gives a rehearsal its own store', async () => {

@@ -8,7 +8,7 @@ export const PROTECTION: Task = {
       flags: {
         Store:
           '--store --store-size --credentials-secret --identity --store-ca --key-file --encryption-secret --restic-image',
-        Schedules: '--schedule --test-schedule --log-schedule --no-log --accept',
+        Schedules: '--schedule --test-schedule --log-schedule --no-log --allow-movers --accept',
         Rollouts: '--gate-owned',
       },
       examples: {

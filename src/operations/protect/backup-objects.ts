@@ -16,6 +16,8 @@ import { specError } from '../base/schedule-times.ts';
 import { binding, role, serviceAccount } from '../operator/install/rbac.ts';
 import { isDeployment } from '../workload/workload.ts';
 import { bindingOf, moversNeedAccount } from './identity.ts';
+import { jobNeedsOf } from './job-needs.ts';
+import { jobRules, type Rule } from './job-rules.ts';
 import { keySecretOf } from './key.ts';
 import { FIRST_RUN, LOG_DECLINED } from './manifests.ts';
 import type { Order, ProtectOptions } from './options.ts';
@@ -24,7 +26,7 @@ import type { ProtectFacts } from './plan.ts';
 export const TEST_LABEL = 'perdure.dev/restore-test';
 const REMOTE = /^((s3|az|gs):\/\/[a-z0-9]|restic:(?!local:)[a-z0-9]+:)/;
 
-const rulesOf = (manifests: string, kind: string): readonly { readonly resources: readonly string[] }[] =>
+const rulesOf = (manifests: string, kind: string): readonly Rule[] =>
   parseDocuments(manifests).find((each) => each.kind === kind)?.rules;
 
 type JobStore = Pick<ScheduleSpec, 'store' | 'storeClaim'>;
@@ -88,6 +90,18 @@ function settingsOf({
   };
 }
 
+const usesMovers = ({ store, backup }: ScheduleSpec): boolean => store.startsWith('restic:') || backup.volumes === 'only';
+
+/** The Jobs' Role of a workload, as far as movers need it. */
+export const moverRole = ({ namespace, name }: ProtectOptions): KubeObject =>
+  role(
+    backupAccountOf(name),
+    jobRules(rulesOf(SCHEDULE, 'Role'), { secrets: [], pods: undefined, movers: true }).filter(
+      ({ resources }) => !resources.includes('pods/ephemeralcontainers'),
+    ),
+    namespace,
+  );
+
 /** Builds the objects for scheduled backups, with the BackupSchedule last. */
 export function backupObjects(
   facts: ProtectFacts,
@@ -134,8 +148,9 @@ export function backupObjects(
     rulesOf(manifests, 'Role').filter(
       ({ resources }) => facts.lacksShell || !resources.includes('pods/ephemeralcontainers'),
     );
+  const needs = jobNeedsOf(facts, options.allowMovers === true || usesMovers(schedule.spec));
   const roles = [
-    role(account, needed(SCHEDULE), namespace),
+    role(account, jobRules(needed(SCHEDULE), needs), namespace),
     role(account, needed(CLUSTER_ACCESS), tests),
     role(`perdure-backup:${namespace}:${name}`, rulesOf(CLUSTER_ACCESS, 'ClusterRole')),
   ];
@@ -171,7 +186,8 @@ export function objectsAround(
   const { storeClaim, serviceAccountName, test } = schedule.spec;
   const { namespace, name, storeSize, identity } = options;
   const store = storeClaim === undefined ? schedule.spec.store.replace(/\/\/.*@/, '//') : `pvc:${storeClaim}`;
-  const all = backupObjects(facts, '', { namespace, name, storeSize, store, identity });
+  const allowMovers = options.allowMovers || usesMovers(schedule.spec);
+  const all = backupObjects(facts, '', { namespace, name, storeSize, store, identity, allowMovers });
   const usual = (all.at(-1) as BackupSchedule).spec;
   const isUnchanged = serviceAccountName === usual.serviceAccountName && test?.namespace === usual.test?.namespace;
   return [...all.slice(0, -1).filter(({ kind }) => isUnchanged || kind === 'PersistentVolumeClaim'), schedule];

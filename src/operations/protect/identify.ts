@@ -4,10 +4,8 @@ import { controllerOf } from '../../client/meta.ts';
 import type { Context } from '../base/context.ts';
 import type { StatefulSet } from '../base/observed.ts';
 import { type DataProfile, PROFILE_ANNOTATION } from '../databases/profile.ts';
-import { findInitLogin, hasAnswer, type LoginSecret } from '../members/init-login.ts';
-import { withProfile } from '../members/recognize.ts';
-import { recognizeWorkload } from '../workload/advice.ts';
-import { workloadOf } from '../workload/database.ts';
+import { findInitLogin, type LoginSecret } from '../members/init-login.ts';
+import { identifyServer } from '../workload/identify.ts';
 import { backsUp } from '../workload/schedules.ts';
 import { isDeployment, resourceOf } from '../workload/workload.ts';
 import type { Order, ProtectOptions } from './options.ts';
@@ -56,18 +54,16 @@ async function logIn(context: Context, set: StatefulSet, profile: DataProfile, q
 export async function identify(context: Context, options: Order, known: Known, query: Query): Promise<Identity> {
   const { set, profile } = known;
   if (profile !== undefined) return logIn(context, set, profile, query);
-  const recognized = await recognizeWorkload(context, set);
+  const { recognized, found, whyNot } = await identifyServer(context, set, (annotated, own) =>
+    logIn(context, annotated, own, query),
+  );
   const unknown = { set, profile, data: undefined, recognized };
-  if (recognized === undefined || recognized.others.length > 0) return unknown;
+  if (found === undefined) return { ...unknown, whyNotAnnotated: whyNot };
   const whyNotAnnotated =
     whyLeftToUser(options, known) ??
-    (await annotate(context, options, recognized.profile, true).then(
+    (await annotate(context, options, recognized!.profile, true).then(
       () => undefined,
       ({ message }: Error) => message,
     ));
-  if (whyNotAnnotated !== undefined) return { ...unknown, whyNotAnnotated };
-  const annotated = await workloadOf(context, withProfile(set, recognized.profile));
-  const found = await logIn(context, annotated.set, annotated.profile!, query);
-  const why = found.data?.members[0]?.silent ?? 'no member answered';
-  return hasAnswer(found.data) ? { ...found, recognized } : { ...unknown, whyNotAnnotated: `the login failed: ${why}` };
+  return whyNotAnnotated === undefined ? { ...found, recognized } : { ...unknown, whyNotAnnotated };
 }

@@ -3,6 +3,7 @@
 import { accessSync, closeSync, constants, existsSync, fsyncSync, openSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { SECRETS } from '../../client/resources.ts';
+import { isWindows } from '../../host/platform.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { generateKeyText } from '../backup/age/generate.ts';
 import { keyText, parseKeys } from '../backup/age/keys.ts';
@@ -59,7 +60,7 @@ export async function planKey(context: Context, { metadata, spec }: BackupSchedu
 
 function syncDirectory(path: string): void {
   // Windows cannot open a directory.
-  if (process.platform === 'win32') return;
+  if (isWindows) return;
   const descriptor = openSync(path, 'r');
   try {
     fsyncSync(descriptor);

@@ -2,6 +2,7 @@ import type { KubeObject } from '../../schema/object.ts';
 import { pick } from '../backup/stores/job-settings.ts';
 import { RUN_NOW_ANNOTATION } from '../base/backup-schedule.ts';
 import { IDENTITY_ANNOTATIONS } from './identity.ts';
+import { widened } from './job-rules.ts';
 
 const [LABEL, CREATOR] = ['app.kubernetes.io/created-by', 'perdure-protect'];
 
@@ -31,6 +32,7 @@ export const isMarked = ({ metadata }: KubeObject): boolean => metadata.labels?.
 export function manifestOf(wanted: KubeObject, live: KubeObject): KubeObject {
   const { apiVersion, kind, metadata } = wanted;
   if (kind === 'PersistentVolumeClaim') return { ...wanted, spec: { ...wanted.spec, resources: live.spec.resources } };
+  if (kind === 'Role' || kind === 'ClusterRole') return { ...wanted, rules: (widened(live, wanted) ?? live).rules };
   const identity = pick(live.metadata.annotations ?? {}, IDENTITY_ANNOTATIONS);
   if (kind === 'ServiceAccount' && Object.keys(identity).length > 0)
     return { ...wanted, metadata: { ...metadata, annotations: identity } };

@@ -40,6 +40,8 @@ export interface ProtectOptions extends Acceptance {
   readonly logSchedule?: string | undefined;
   /** If false, the log is not shipped. */
   readonly log?: boolean | undefined;
+  /** Lets the Jobs create pods even if no backup needs one. Large backups then bypass the API server. */
+  readonly allowMovers?: boolean | undefined;
   /** Creates a DataPolicy and a PodDisruptionBudget even if another operator controls the StatefulSet. */
   readonly gateOwned?: boolean | undefined;
   /** If false, a database that only its processes identify is not annotated, and so has no profile. */

@@ -47,6 +47,7 @@ export interface ProtectFacts {
   readonly schedules: readonly BackupSchedule[];
   /** The claims that the pod template names. */
   readonly namedClaims: readonly KubeObject[];
+  readonly accountSecrets?: readonly string[];
   /** The namespace's Pod Security labels. The restore test's namespace gets them, to admit the same pods. */
   readonly podSecurity: Readonly<Record<string, string>>;
 }

@@ -8,6 +8,11 @@ import { hasOwnBackup } from '../databases/profile.ts';
 import type { Workload } from '../workload/database.ts';
 import { whyCopiesFail } from './backup-method.ts';
 import { type BackupOutcome, firstBackup } from './first-backup.ts';
+import { unlessForbidden } from '../base/reads.ts';
+import { moverRole } from './backup-objects.ts';
+import { widened } from './job-rules.ts';
+import { isMarked } from './manifests.ts';
+import { readExisting, targetFor } from './read.ts';
 import type { Order } from './options.ts';
 import { gap } from './reasons.ts';
 
@@ -17,6 +22,14 @@ const DAMAGE = /checksum|corrupt|invalid page|marked as crashed/i;
 /** A copy must not hide damage that the database's own backup has found, or pass stale files off as current. */
 export const mayCopyInstead = ({ set, profile }: Workload, error: string): boolean =>
   hasOwnBackup(profile) && !DAMAGE.test(error) && !filesMayLag(set, profile);
+
+/** Returns whether the Jobs may now create movers. */
+async function allowMovers(context: Context, options: Order): Promise<boolean> {
+  const wanted = moverRole(options);
+  const live = await readExisting(context, wanted);
+  const role = live && isMarked(live) ? widened(live, wanted) : undefined;
+  return role === undefined || (await context.client.update(targetFor(role), role).catch(unlessForbidden)) !== null;
+}
 
 /**
  * Waits for the first backup of a new schedule. If the database's own backup fails, switches the schedule to a copy of
@@ -35,6 +48,7 @@ export async function proveSchedule(
   const why = status?.tasks?.backup?.error;
   const workload = await readWorkload(context, { ...options, store: spec.store });
   if (!why || !mayCopyInstead(workload, why) || (await whyCopiesFail(context, workload)) !== null) return own;
+  if (!(await allowMovers(context, options))) return own;
   const patch = { spec: { backup: { volumes: 'only' }, log: null } };
   const changed = await context.client.patch<BackupSchedule>(schedules, name, 'merge', patch);
   // The CRD of an earlier release drops the field.

@@ -18,6 +18,7 @@ import { workloadOf } from '../workload/database.ts';
 import { claimIn } from '../workload/pods/claims.ts';
 import { checkMayLend, lacksShell } from './backup-method.ts';
 import { identify, type Query } from './identify.ts';
+import { accountSecretsOf } from './job-needs.ts';
 import type { ProtectOptions } from './options.ts';
 import type { ProtectFacts } from './plan.ts';
 
@@ -98,6 +99,7 @@ export async function readFacts(context: Context, options: ProtectOptions): Prom
     budgets,
     schedules,
     podSecurity,
+    accountSecrets: await accountSecretsOf(context, set),
     namedClaims: claims.flatMap((each) => each ?? []),
   };
 }

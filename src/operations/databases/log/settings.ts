@@ -2,7 +2,7 @@
 import type { Command } from '../backup-profile.ts';
 
 /** Runs commands in the container of a running member. */
-export interface LogMember {
+interface LogMember {
   readonly name: string;
   text(command: Command): Promise<string>;
   json(command: Command): Promise<Record<string, unknown>>;

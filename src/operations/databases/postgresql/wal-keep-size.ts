@@ -15,7 +15,7 @@ const READ_STATE = `printf '%s\\n' "$STATE_SQL" | sql -d postgres -v free="$(($(
 
 type InServer = (scripts: readonly string[], ...args: readonly string[]) => Command;
 
-export interface WalState {
+interface WalState {
   readonly member: string;
   readonly keeps: number;
   readonly isOnCommandLine: boolean;

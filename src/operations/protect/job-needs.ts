@@ -1,0 +1,43 @@
+// What a schedule's Jobs must reach in order to back up a workload.
+import { SERVICE_ACCOUNTS } from '../../client/resources.ts';
+import type { KubeObject } from '../../schema/object.ts';
+import type { Context } from '../base/context.ts';
+import type { StatefulSet } from '../base/observed.ts';
+import { nullIfMissing, unlessForbidden } from '../base/reads.ts';
+import { backupMethodOf } from '../databases/backup-methods.ts';
+import { namesNeeded } from '../workload/references.ts';
+import { isDeployment } from '../workload/workload.ts';
+import type { JobNeeds } from './job-rules.ts';
+import type { ProtectFacts } from './plan.ts';
+
+const LEAST_NAMED_MEMBERS = 10;
+
+/** The pull Secrets that the pods get from their ServiceAccount. */
+export async function accountSecretsOf({ client }: Context, { metadata, spec }: StatefulSet): Promise<readonly string[]> {
+  const account = await client
+    .get<KubeObject>({ ...SERVICE_ACCOUNTS, namespace: metadata.namespace ?? '' }, spec.template.spec.serviceAccountName || 'default')
+    .catch(nullIfMissing)
+    .catch(unlessForbidden);
+  return (account?.imagePullSecrets ?? []).map(({ name }: { name: string }) => name);
+}
+
+/** Includes the members that a scale-up may add. */
+function memberNames({ metadata, spec }: StatefulSet): readonly string[] {
+  const length = Math.max(LEAST_NAMED_MEMBERS, 2 * (spec.replicas ?? 1));
+  return Array.from({ length }, (_, index) => `${metadata.name}-${(spec.ordinals?.start ?? 0) + index}`);
+}
+
+/** `wantsMovers`: the store or the schedule's settings need movers, or the user allows them. */
+export function jobNeedsOf(facts: ProtectFacts, wantsMovers: boolean): JobNeeds {
+  const { set, profile, data, login, namedClaims, accountSecrets = [] } = facts;
+  const isCopiedFromLeader =
+    backupMethodOf(profile)?.fromLeader !== undefined && (data?.profile ?? profile?.name) === profile?.name;
+  const hasOtherClaims = (set.spec.volumeClaimTemplates?.length ?? 0) + namedClaims.length > 1;
+  const logins = [login?.name, profile?.connection?.secret?.name].flatMap((name) => name ?? []);
+  const hasOtherPods = isDeployment(set) || (data?.partners?.length ?? 0) > 0;
+  return {
+    secrets: [...new Set([...namesNeeded(set).secrets, ...accountSecrets, ...logins])].sort(),
+    pods: hasOtherPods ? undefined : memberNames(set),
+    movers: wantsMovers || !isCopiedFromLeader || hasOtherClaims,
+  };
+}

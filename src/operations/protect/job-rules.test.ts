@@ -1,0 +1,50 @@
+import { expect, it } from 'vitest';
+import { PROFILES } from '../members/index.ts';
+import { backupObjects } from './backup-objects.ts';
+import { widened } from './job-rules.ts';
+
+const profile = PROFILES.find(({ name }) => name === 'postgresql');
+const claim = { spec: { resources: { requests: { storage: '1Gi' } } } };
+function roleFor({ claims = [claim], secret = 'db', ...options } = {}, facts = { profile }) {
+  const containers = [{ envFrom: secret ? [{ secretRef: { name: secret } }] : [] }];
+  const set = { metadata: { name: 'db' }, spec: { template: { spec: { containers } }, volumeClaimTemplates: claims } };
+  const order = { namespace: 'shop', name: 'db', store: 's3://b', ...options };
+  return backupObjects({ set, namedClaims: [], ...facts }, 'db', order).find(({ kind }) => kind === 'Role');
+}
+const may = ({ rules }, verb, resource, name?) =>
+  rules.some(
+    ({ verbs, resources, resourceNames }) =>
+      verbs.includes(verb) && resources.includes(resource) && (resourceNames?.includes(name) ?? true),
+  );
+
+it("gives a database's Jobs its own Secrets and pods, and nothing to create or delete", () => {
+  const role = roleFor();
+  expect([may(role, 'get', 'secrets', 'db'), may(role, 'create', 'pods/exec', 'db-2')]).toEqual([true, true]);
+  const denied = [
+    ['get', 'secrets', 'other'],
+    ['list', 'secrets'],
+    ['create', 'pods/exec', 'web-0'],
+    ['get', 'pods/proxy', 'web-0'],
+    ['create', 'pods'],
+    ['delete', 'persistentvolumeclaims', 'data-db-0'],
+    ['patch', 'configmaps', 'db'],
+  ];
+  expect(denied.filter((each) => may(role, ...each))).toEqual([]);
+  expect(JSON.stringify(roleFor({ secret: '' }))).not.toContain('secrets');
+});
+
+it.for([
+  [{ claims: [claim, claim] }, { profile }],
+  [{ store: 'restic:s3:host/b' }, { profile }],
+  [{ allowMovers: true }, { profile }],
+  [{}, {}],
+])('allows movers with %j', ([options, facts]) => {
+  expect(may(roleFor(options, facts), 'create', 'pods')).toBe(true);
+});
+
+it('adds only what a role lacks', () => {
+  const broad = { rules: [{ apiGroups: ['*'], resources: ['*'], verbs: ['*'] }] };
+  expect([widened(broad, roleFor()), widened(roleFor(), roleFor())]).toEqual([undefined, undefined]);
+  const role = widened(roleFor(), roleFor({ secret: 'new' }));
+  expect([may(role, 'get', 'secrets', 'new'), role.rules.length]).toEqual([true, roleFor().rules.length + 1]);
+});
