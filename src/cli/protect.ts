@@ -62,7 +62,10 @@ export function registerProtect(program: Command): void {
     .option('--test-schedule <cron>', 'when to test a restore; default: "0 4 * * 0"')
     .option('--log-schedule <cron>', 'when to ship the log; default: "*/3 * * * *"')
     .option('--no-log', 'do not ship the log; there is then no point-in-time recovery')
-    .option('--allow-movers', 'let the Jobs create pods even if no backup needs one, so that large backups bypass the API server')
+    .option(
+      '--allow-movers',
+      'let the Jobs create pods even if no backup needs one, so that large backups bypass the API server',
+    )
     .option('--gate-owned', 'also gate a StatefulSet that another operator controls')
     .option('--dry-run', 'print the plan, and change nothing; -o yaml prints only the objects, for Git')
     .option('-v, --verbose', 'include the YAML of the objects in the plan')

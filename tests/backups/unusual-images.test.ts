@@ -43,8 +43,13 @@ describe.skipIf(!canRun || !hasPostgres || !has('redis-server')).concurrent('unu
     const explained = await why('renamed');
     expect(explained).toContain(annotation);
     expect(explained).toMatch(/db-0 +leader/);
-    const copy = await backUp('renamed');
-    expect([copy.spec.method, copy.warnings.join()]).toEqual(['volumes', expect.stringContaining(annotation)]);
+    const own = await backUp('renamed');
+    expect([own.spec.method, own.spec.profile, own.warnings]).toEqual([undefined, 'postgresql', []]);
+    const insert = ['exec', 'db-0', '--', 'psql', '-Upostgres', '-Atc'];
+    await kube.ok([...insert, 'create table later ()']);
+    await site.run('restore', own.path, '--in-place', '--yes');
+    expect((await kube.ok([...insert, "select to_regclass('later') is null"])).trim()).toBe('t');
+    await kube.ok(['annotate', 'sts/db', 'perdure.dev/data-profile-']);
     expect(await protect('renamed')).toMatchObject({ gatesRollouts: true, backup: { state: 'verified' } });
     expect((await kube.json(['get', 'sts/db'])).metadata.annotations['perdure.dev/data-profile']).toBe('postgresql');
   });

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { CONFIG_MAPS, JOBS, PODS, SECRETS, SERVICE_ACCOUNTS } from '../../src/client/resources.ts';
 import { contextOf } from '../../src/operations/base/context.ts';
+import { follow } from '../../src/operations/jobs/follow.ts';
 import { inCluster } from '../../src/operations/jobs/in-cluster.ts';
 import { readRecord, revoke } from '../../src/operations/jobs/record.ts';
 import { runJob } from '../../src/operations/jobs/run.ts';
@@ -190,4 +191,29 @@ it.each([
   await cluster.advance(10_000);
   expect(await grants()).toEqual([]);
   expect((await get(SERVICE_ACCOUNTS, account)).metadata.annotations).toMatchObject(annotations);
+});
+
+it('brings a harm, a note and the kind of a warning to the terminal, also from a log that has overflowed', async () => {
+  await terminal('rotate');
+  const [{ metadata }] = (await cluster.client.list(jobs)).items;
+  const place = { namespace: jobs.namespace, name: metadata.name };
+  const work = async (_options, given) => {
+    const context = contextOf(given);
+    context.harm('locked-out', 'harm');
+    for (let step = 0; step < 300; step++) context.report({ kind: 'step', step: 'copy', description: 'copy' });
+    context.note('note');
+    context.warn('fallback', 'warning');
+    return {};
+  };
+  await cluster.operate((context) => runJob(place, requestOf('rotate'), context, work));
+  await cluster.client.delete(jobs, place.name, { propagationPolicy: 'Background' });
+  const told = [];
+  await cluster.operate((context) =>
+    follow(contextOf({ ...context, onProgress: (each) => told.push(each) }), place, 0),
+  );
+  expect(told.filter(({ message }) => message)).toEqual([
+    { kind: 'warning', category: 'locked-out', message: 'harm' },
+    { kind: 'note', message: 'note' },
+    { kind: 'warning', category: 'fallback', message: 'warning' },
+  ]);
 });

@@ -12,6 +12,7 @@ import { lastingUid } from '../base/set-identity.ts';
 import { adviceForLiveCopy } from '../databases/backup-methods.ts';
 import { LogUnavailable, NeedsBackup, RESTART } from '../databases/log/method.ts';
 import { isAfter, startOf } from '../databases/log/span.ts';
+import { withServer } from '../workload/identify.ts';
 import { OtherTopology } from '../workload/leader.ts';
 import { decrypt, WrongKey } from './age/decrypt.ts';
 import { readKeys } from './age/keys.ts';
@@ -95,7 +96,7 @@ async function checkKeysOfBase(
 /** Saves one piece. */
 export async function saveLog(context: Context, options: LogOptions): Promise<Shipped> {
   const destination = await openDestination(options);
-  const workload = await readWorkload(context, options);
+  const workload = await withServer(context, await readWorkload(context, options));
   const source = await openSource(context, workload).catch((error: unknown) => {
     throw error instanceof OtherTopology ? cannotArchive(error.profile.name) : error;
   });

@@ -6,8 +6,9 @@ import { backupMethodOf, checkChoice, shardingOf } from '../databases/backup-met
 import { fileCopyRuleFor } from '../databases/file-copies.ts';
 import { whyVersionUnknown } from '../databases/known-versions.ts';
 import { hasOwnBackup } from '../databases/profile.ts';
-import { adviseLogin, warnOfDatabase } from '../workload/advice.ts';
+import { adviseLogin } from '../workload/advice.ts';
 import type { Workload } from '../workload/database.ts';
+import { withServer } from '../workload/identify.ts';
 import { OtherTopology } from '../workload/leader.ts';
 import { readShardedPartners } from '../workload/partners.ts';
 import type { Backup } from './format.ts';
@@ -63,15 +64,18 @@ async function usesOwnBackup(context: Context, workload: Workload, options: Save
   return hasOwnBackup(profile) && set.spec.replicas !== 0 && !(await prefersClaims(context, workload, options));
 }
 
+const asksForVolumes = ({ volumes, snapshots, preHook, postHook }: SaveOptions): boolean =>
+  volumes === 'only' || snapshots === 'require' || (preHook ?? postHook) !== undefined;
+
 export async function saveWorkload(
   context: Context,
-  workload: Workload,
+  given: Workload,
   order: SaveOrder,
   purpose: 'backup' | 'part',
 ): Promise<Backup> {
+  const workload = asksForVolumes(order.options) ? given : await withServer(context, given);
   const isOwn = await usesOwnBackup(context, workload, order.options);
   if (purpose === 'backup') checkChoice(isOwn ? workload.profile : undefined, order.options);
-  if (!isOwn && !workload.profile && order.options.volumes !== 'only') await warnOfDatabase(context, workload.set);
   if (!isOwn) return saveClaims(context, workload, order, purpose);
   const backup = await saveOwnBackup(context, workload, order).catch((error) => adviseLogin(context, workload, error));
   const doubt = whyVersionUnknown(backup.spec.profile, backup.status.version);

@@ -90,7 +90,8 @@ function settingsOf({
   };
 }
 
-const usesMovers = ({ store, backup }: ScheduleSpec): boolean => store.startsWith('restic:') || backup.volumes === 'only';
+const usesMovers = ({ store, backup }: ScheduleSpec): boolean =>
+  store.startsWith('restic:') || backup.volumes === 'only';
 
 /** The Jobs' Role of a workload, as far as movers need it. */
 export const moverRole = ({ namespace, name }: ProtectOptions): KubeObject =>

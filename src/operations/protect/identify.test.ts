@@ -35,8 +35,10 @@ it('annotates and gates a renamed database', async () => {
 
 it.each([
   { options: { annotate: false } },
-  { schedules: [{ metadata: { name: 'web' }, spec: {} }] },
-  { schedules: [{ metadata: { name: 'all' }, spec: { target: { helmRelease: 'shop' } } }] },
+  { schedules: [{ metadata: { name: 'web' }, spec: { backup: { volumes: 'only' } } }] },
+  {
+    schedules: [{ metadata: { name: 'all' }, spec: { backup: { volumes: 'only' }, target: { helmRelease: 'shop' } } }],
+  },
   { beside: 'puma' },
   { silent: 'wrong password' },
   { patch: fails('forbidden') },

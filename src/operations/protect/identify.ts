@@ -33,11 +33,13 @@ export async function annotate(
 function whyLeftToUser(options: Order, { set, schedules }: Known): string | undefined {
   if (options.annotate === false) return 'it belongs in your own manifest';
   if (controllerOf(set)) return 'another operator controls the workload';
-  // The schedule of an application may include this workload.
+  // A profile has rules for copies of the volumes. The schedule of an application may include this workload.
   const schedule = schedules.find(
-    (each) => backsUp(each, set) || each.spec.target?.helmRelease || each.spec.target?.selector,
+    (each) =>
+      each.spec.backup?.volumes === 'only' &&
+      (backsUp(each, set) || each.spec.target?.helmRelease || each.spec.target?.selector),
   );
-  const name = options.saved?.name ?? schedule?.metadata.name;
+  const name = options.saved?.spec.backup.volumes === 'only' ? options.saved.name : schedule?.metadata.name;
   return name && `it could change what BackupSchedule ${name} saves`;
 }
 

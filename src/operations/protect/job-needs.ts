@@ -13,9 +13,15 @@ import type { ProtectFacts } from './plan.ts';
 const LEAST_NAMED_MEMBERS = 10;
 
 /** The pull Secrets that the pods get from their ServiceAccount. */
-export async function accountSecretsOf({ client }: Context, { metadata, spec }: StatefulSet): Promise<readonly string[]> {
+export async function accountSecretsOf(
+  { client }: Context,
+  { metadata, spec }: StatefulSet,
+): Promise<readonly string[]> {
   const account = await client
-    .get<KubeObject>({ ...SERVICE_ACCOUNTS, namespace: metadata.namespace ?? '' }, spec.template.spec.serviceAccountName || 'default')
+    .get<KubeObject>(
+      { ...SERVICE_ACCOUNTS, namespace: metadata.namespace ?? '' },
+      spec.template.spec.serviceAccountName || 'default',
+    )
     .catch(nullIfMissing)
     .catch(unlessForbidden);
   return (account?.imagePullSecrets ?? []).map(({ name }: { name: string }) => name);

@@ -3,17 +3,17 @@
 import { readWorkload } from '../backup/source.ts';
 import { BACKUP_SCHEDULES, type BackupSchedule } from '../base/backup-schedule.ts';
 import type { Context } from '../base/context.ts';
+import { unlessForbidden } from '../base/reads.ts';
 import { filesMayLag } from '../databases/file-copies.ts';
 import { hasOwnBackup } from '../databases/profile.ts';
 import type { Workload } from '../workload/database.ts';
 import { whyCopiesFail } from './backup-method.ts';
-import { type BackupOutcome, firstBackup } from './first-backup.ts';
-import { unlessForbidden } from '../base/reads.ts';
 import { moverRole } from './backup-objects.ts';
+import { type BackupOutcome, firstBackup } from './first-backup.ts';
 import { widened } from './job-rules.ts';
 import { isMarked } from './manifests.ts';
-import { readExisting, targetFor } from './read.ts';
 import type { Order } from './options.ts';
+import { readExisting, targetFor } from './read.ts';
 import { gap } from './reasons.ts';
 
 /** How the databases' own backup tools report damaged data. */

@@ -6,7 +6,7 @@ type None = Record<string, never>;
 /** The reasons that describe gaps in a StatefulSet's protection. */
 export const gap = reasons({
   NoProfile: (p: { advice?: string; why?: string | undefined }) =>
-    `no profile matches its images, so there is no DataPolicy, and backups copy its volumes; ${p.advice ?? 'if it runs a supported database, add the annotation perdure.dev/data-profile=PROFILE (docs/profiles.md)'}${p.why ? `. That is not added, because ${p.why}` : ''}`,
+    `no profile matches its images, so there is no DataPolicy, and backups may only copy its volumes; ${p.advice ?? 'if it runs a supported database, add the annotation perdure.dev/data-profile=PROFILE (docs/profiles.md)'}${p.why ? `. That is not added, because ${p.why}` : ''}`,
   FailoverOnRestart: (p: { manager: string }) =>
     `Perdure cannot ask ${p.manager} for a switchover, so writes pause for a failover whenever the leader restarts`,
   UnknownFailoverManager: (p: { manager: string }) =>

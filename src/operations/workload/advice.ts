@@ -1,16 +1,16 @@
-// A backup never changes its method or login by what it finds in a pod: scripts rely on the method, and a restore
-// takes the login from the saved DataPolicy. It names the setting instead.
+// A backup never changes its login by what it finds in a pod, because a restore takes the login from the saved
+// DataPolicy. It names the setting instead.
 import { type Context, OperationError } from '../base/context.ts';
 import type { SetDataFacts } from '../base/member-facts.ts';
 import type { Recognition, StatefulSet } from '../base/observed.ts';
 import { signatureOf } from '../databases/signatures.ts';
 import { type DataProfile, queryDatabase } from '../members/index.ts';
 import { findInitLogin, initSecretsOf, type LoginSecret, loginAdvice } from '../members/init-login.ts';
-import { annotationAdvice, recognize } from '../members/recognize.ts';
+import { recognize } from '../members/recognize.ts';
 import { databaseAccess } from './cluster-access.ts';
 import type { Workload } from './database.ts';
 import { podsIn } from './pods/claims.ts';
-import { isDeployment, referenceTo, runningPods } from './workload.ts';
+import { isDeployment, runningPods } from './workload.ts';
 
 export const recognizeWorkload = async (context: Context, set: StatefulSet): Promise<Recognition | undefined> =>
   recognize(context, set, runningPods(set, await podsIn(context, set.metadata.namespace ?? '')));
@@ -23,11 +23,6 @@ export async function queryWorkload(
 ): Promise<SetDataFacts> {
   const used = secret === undefined ? profile : { ...profile, connection: { ...profile.connection, secret } };
   return queryDatabase(await databaseAccess(context, set, used), () => context.clock.now());
-}
-
-export async function warnOfDatabase(context: Context, set: StatefulSet): Promise<void> {
-  const found = await recognizeWorkload(context, set);
-  if (found) context.warn(`${referenceTo(set)} has no profile, so its volumes are copied; ${annotationAdvice(found)}`);
 }
 
 /** Rethrows the error of a backup. If it is a rejected login, adds the password that works. */
