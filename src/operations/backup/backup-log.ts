@@ -13,6 +13,7 @@ import { accepting } from '../custody/risks.ts';
 import { adviceForLiveCopy } from '../databases/backup-methods.ts';
 import { LogUnavailable, NeedsBackup, RESTART } from '../databases/log/method.ts';
 import { isAfter, startOf } from '../databases/log/span.ts';
+import { withServer } from '../workload/identify.ts';
 import { OtherTopology } from '../workload/leader.ts';
 import { decrypt, WrongKey } from './age/decrypt.ts';
 import { readKeys } from './age/keys.ts';
@@ -32,7 +33,7 @@ import { logSourceOf } from './log-source.ts';
 import { recall } from './log-summary/recall.ts';
 import { SummarySlots } from './log-summary/slots.ts';
 import { saveInterruption, savePiece } from './save-piece.ts';
-import { openDestination, openSource, readWorkload, type Source, type SourceOptions } from './source.ts';
+import { openDestination, openSource, readWorkload, type SourceOptions } from './source.ts';
 import { cloudOf } from './stores/clouds.ts';
 import type { BackupStore } from './stores/store.ts';
 
@@ -58,11 +59,6 @@ export async function backupLog(options: LogOptions, given: OperationContext): P
     ...transfersOf(context),
     warnings: context.warnings,
   };
-}
-
-/** Why the leader's settings keep its log from being shipped, or undefined if they allow it. */
-export async function whyLogCannotShip({ member, commands: { log } }: Source): Promise<string | undefined> {
-  return log === undefined ? 'its profile has no log' : log.whyUnusable(logSourceOf(member));
 }
 
 const cannotArchive = (profile: string): Error =>
@@ -101,7 +97,7 @@ async function checkKeysOfBase(
 /** Saves one piece. */
 export async function saveLog(context: Context, options: LogOptions): Promise<Shipped> {
   const destination = await openDestination(options);
-  const workload = await readWorkload(context, options);
+  const workload = await withServer(context, await readWorkload(context, options));
   const source = await openSource(context, workload).catch((error: unknown) => {
     throw error instanceof OtherTopology ? cannotArchive(error.profile.name) : error;
   });

@@ -2,11 +2,18 @@ import type { KubeObject } from '../../schema/object.ts';
 import { pick } from '../backup/stores/job-settings.ts';
 import { RUN_NOW_ANNOTATION } from '../base/backup-schedule.ts';
 import { IDENTITY_ANNOTATIONS } from './identity.ts';
+import { widened } from './job-rules.ts';
 
 const [LABEL, CREATOR] = ['app.kubernetes.io/created-by', 'perdure-protect'];
 
 /** This annotation on a new BackupSchedule requests a first backup, followed by a restore test. */
 export const FIRST_RUN = { [RUN_NOW_ANNOTATION]: 'protect' };
+
+/** This annotation on a BackupSchedule keeps later runs from adding the log. */
+export const LOG_DECLINED = { 'perdure.dev/log': 'declined' };
+
+export const hasDeclinedLog = ({ metadata }: KubeObject): boolean =>
+  metadata.annotations?.['perdure.dev/log'] === 'declined';
 
 /**
  * Labels an object as created by `protect`. A later run recognizes the label even if a GitOps tool applied the object.
@@ -25,12 +32,15 @@ export const isMarked = ({ metadata }: KubeObject): boolean => metadata.labels?.
 export function manifestOf(wanted: KubeObject, live: KubeObject): KubeObject {
   const { apiVersion, kind, metadata } = wanted;
   if (kind === 'PersistentVolumeClaim') return { ...wanted, spec: { ...wanted.spec, resources: live.spec.resources } };
+  if (kind === 'Role' || kind === 'ClusterRole') return { ...wanted, rules: (widened(live, wanted) ?? live).rules };
   const identity = pick(live.metadata.annotations ?? {}, IDENTITY_ANNOTATIONS);
   if (kind === 'ServiceAccount' && Object.keys(identity).length > 0)
     return { ...wanted, metadata: { ...metadata, annotations: identity } };
   if (!['DataPolicy', 'PodDisruptionBudget', 'BackupSchedule'].includes(kind)) return wanted;
   const { name = '', namespace = '' } = metadata;
-  const annotations = kind === 'BackupSchedule' && { annotations: FIRST_RUN };
+  const annotations = kind === 'BackupSchedule' && {
+    annotations: { ...FIRST_RUN, ...(hasDeclinedLog(live) && LOG_DECLINED) },
+  };
   const { log } = wanted.spec;
   return marked({
     apiVersion,
