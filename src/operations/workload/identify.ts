@@ -30,8 +30,9 @@ export async function identifyServer<T extends Login>(
   if (recognized === undefined || recognized.others.length > 0) return { recognized };
   const workload = await workloadOf(context, withProfile(set, recognized.profile));
   const login = await logIn(workload.set, workload.profile!);
+  const refusal = login.data?.members[0]?.silent ?? 'no member answered';
   if (hasAnswer(login.data)) return { recognized, found: { ...workload, ...login } };
-  return { recognized, whyNot: `the login failed: ${login.data?.members[0]?.silent ?? 'no member answered'}` };
+  return { recognized, whyNot: `the login failed: ${refusal}` };
 }
 
 /** The workload as a backup takes it: with the profile of the server that runs in it, if one is identified. */
