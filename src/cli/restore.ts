@@ -57,10 +57,7 @@ export function registerRestore(program: Command): void {
       "go back to the backup's Secrets, which makes the passwords and tokens of its time valid again",
     )
     .option('--no-safety-copy', 'with --in-place: do not also save the kept volumes to the store')
-    .option(
-      '--at <time>',
-      'recover to this point in time, such as 2026-01-15T12:30:00Z; without a log, to the last backup before it',
-    )
+    .option('--at <time>', 'recover to this point in time, such as 2026-01-15T12:30:00Z; refused if no log reaches it')
     .option('--as-of <time>', 'read a versioned bucket as it was at this time, such as before its objects were deleted')
     .option(
       '--protect',

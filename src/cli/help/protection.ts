@@ -49,7 +49,7 @@ export const PROTECTION: Task = {
       flags: {
         'Which backup': '--at --key-file --source-namespace --source-kind --history --as-of --no-log-manifests',
         'Where to restore': '--namespace --name --member --storage-class --size --volume-layout --source-is-gone',
-        'Replacing the data of a workload': '--in-place --overwrite --no-safety-copy',
+        'Replacing the data of a workload': '--in-place --overwrite --no-safety-copy --old-secrets',
         'Tests and checks': '--test --test-in --query --database --measure --no-start --no-verify',
         'Recovering a lost cluster': '--protect --protect-store --credentials-secret --identity --store-ca',
         'Single files': '--path --to',
@@ -62,8 +62,9 @@ export const PROTECTION: Task = {
         'Recover in a new cluster, and resume the backups': 'perdure restore s3://backups/shop/db --protect',
       },
       exits: {
-        0: 'no check failed, although the contents may be unknown; scripts read "verified" from -o json',
+        0: 'no check failed, and a test has verified the data',
         1: 'a check failed; the restore was refused, failed or was interrupted; or --protect is not confirmed to work',
+        2: 'the data is restored, but differs, could not be checked or rejects a password; or a test has not verified it',
       },
     },
     volumes: {

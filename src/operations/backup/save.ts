@@ -83,7 +83,7 @@ export async function readManifests(
   const wanted = { set, pods, profile: profile?.name ?? '', withSecrets };
   const found = await manifestsFor(context.client, wanted);
   if (found.unread.length > 0)
-    context.warn(`no permission to read ${found.unread.join(', ')}, so the backup does not include them`);
+    context.warn('next-step', `no permission to read ${found.unread.join(', ')}, so the backup does not include them`);
   const manifests = found.manifests.map((each) => {
     const kept = order.kept?.objects.find(
       ({ kind, metadata }) => kind === each.kind && metadata.name === each.metadata.name,

@@ -58,14 +58,16 @@ export async function logAfter(
  * Why a replay of these pieces may lack writes that were committed by `moment`. After a failover, the log is the new
  * leader's, and does not show what the old one had acknowledged since its last piece.
  */
-export function whyMayLackWrites(base: Backup, pieces: readonly Backup[], moment?: string): string | undefined {
+export function leaderChangeIn(base: Backup, pieces: readonly Backup[], moment?: string) {
   const [last, previous = base] = [pieces.at(-1), pieces.at(-2)];
   const [before, after] = [previous.status.log, last?.status.log];
   if (before === undefined || after === undefined || !(parseTime(moment) < parseTime(after.time))) return undefined;
   // A log driver has no terms. A backup may be from a follower, but every piece is from the leader.
   if (before.term === after.term && (previous === base || previous.spec.member === last!.spec.member)) return undefined;
   const period = `between ${before.time} and ${after.time}`;
-  return follows(before, after)
-    ? `the leader changed ${period}. If that was a failover, the data lacks the writes that the new leader never received`
-    : `a failover ${period} discarded writes, and the data lacks them. For those that are in the store, pass --at ${before.time}`;
+  const hasLostWrites = !follows(before, after);
+  const text = hasLostWrites
+    ? `a failover ${period} discarded writes, and the data lacks them. For those that are in the store, pass --at ${before.time}`
+    : `the leader changed ${period}. If that was a failover, the data lacks the writes that the new leader never received`;
+  return { hasLostWrites, text };
 }

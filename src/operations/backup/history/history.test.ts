@@ -10,7 +10,7 @@ import { surveyLog } from '../log-summary/survey.ts';
 import { doubtsAbout } from '../restore/find.ts';
 import { prune } from '../retention/prune.ts';
 import { nameOf } from '../select.ts';
-import { logAfter, whyMayLackWrites } from '../stored-log.ts';
+import { logAfter, leaderChangeIn } from '../stored-log.ts';
 import { historyIdOf } from './histories.ts';
 import { lineageOf } from './lineage.ts';
 import { chainAfter } from './links.ts';
@@ -247,7 +247,7 @@ describe('a failover', () => {
     ['only if the time may be before it', promoted(8, 14, 8), 'db-1', 14, undefined],
   ])('is named by a restore: %s', (_, last, leader, minute, wording) => {
     const saved = (log, member = 'db-0') => ({ spec: { member }, status: { log } });
-    const said = whyMayLackWrites(saved(span(0, 0)), [saved(span(0, 10)), saved(last, leader)], time(minute));
+    const said = leaderChangeIn(saved(span(0, 0)), [saved(span(0, 10)), saved(last, leader)], time(minute))?.text;
     expect(said).toEqual(wording && expect.stringContaining(wording));
   });
 });

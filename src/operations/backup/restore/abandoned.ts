@@ -137,14 +137,14 @@ export async function abandonedSwap(
     withSwapLock(context, { namespace, workload: nameOf(set) }, journal, async (locked) => {
       if (recovery === 'undo') await swapBack(locked, back!);
       else if (kept !== undefined)
-        context.warn(`the volumes from before an earlier, unfinished restore are kept as ${setName(kept)}`);
-      warnOfSafetyCopy(context, state);
+        context.warn('guarded', `the volumes from before an earlier, unfinished restore are kept as ${setName(kept)}`);
+      noteSafetyCopy(context, state);
     });
   return { end };
 }
 
-function warnOfSafetyCopy({ warn }: Context, { safetyCopy }: RestoreState): void {
-  if (safetyCopy !== undefined) warn(`the data from before an earlier, unfinished restore is in ${safetyCopy}`);
+function noteSafetyCopy({ note }: Context, { safetyCopy }: RestoreState): void {
+  if (safetyCopy !== undefined) note(`the data from before an earlier, unfinished restore is in ${safetyCopy}`);
 }
 
 /**
@@ -161,6 +161,6 @@ export async function inheritedFrom(
   const servesAgain = current?.metadata.uid !== state.replaced?.uid && Boolean(current?.status.readyReplicas);
   const isReturn = address === (state.safetyCopy ?? state.replaced?.databaseCopy);
   if (isReturn || !servesAgain) return state;
-  warnOfSafetyCopy(context, state);
+  noteSafetyCopy(context, state);
   return {};
 }

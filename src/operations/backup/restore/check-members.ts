@@ -9,7 +9,7 @@ import type { Run } from './run.ts';
 
 /**
  * How long to wait for each replica to become Ready. This is long enough to see a crash loop. A replica that is copying
- * a large database can take longer, and the restore then continues with a warning.
+ * a large database can take longer, and the restore then ends unconfirmed.
  */
 const WATCH_MS = 90_000;
 
@@ -29,12 +29,12 @@ export async function checkMembers({ context, target, found }: Run): Promise<voi
     });
   const advice = `See: perdure why sts/${set.metadata.name} -n ${namespace}`;
   if (!shortfall.isStarting) {
-    context.warn('synchronous commits may wait until every replica has joined');
+    context.warn('unfinished', 'synchronous commits may wait until every replica has joined');
     throw new CheckFailed([...found.checks, { ...check, result: 'failed', detail: `${shortfall.why}. ${advice}` }]);
   }
   const detail = `${shortfall.why} yet, and synchronous commits may wait for it. ${advice}`;
   found.checks.push({ ...check, result: 'unknown', detail });
-  context.warn(detail);
+  context.harm('wrong-result', detail);
 }
 
 /** Time for a failover manager to demote a former leader. */
@@ -49,7 +49,8 @@ export async function checkNotSplit({ context, target: { namespace, set }, found
     const data = profile && (await queryWhole(context, live, profile));
     const split = data && whySplit(data);
     const isUnread = profile !== undefined && !data?.members.every(responds);
-    if (!split && isUnread) context.warn('not every member has answered, so it is not known whether several lead');
+    if (!split && isUnread)
+      context.harm('wrong-result', 'not every member has answered, so it is not known whether several lead');
     if (!split) return;
     if (context.clock.monotonic() < end) continue;
     const detail = `${split.message}. To keep this data, run the restore again with --no-verify, and rebuild all leaders but one`;

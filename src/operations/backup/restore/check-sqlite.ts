@@ -38,5 +38,5 @@ export async function checkSqlite({ context, found }: Run, movers: Movers, loade
   const outcome = outcomeOfDatabases(all);
   found.checks.push({ name: 'sqlite', proves: 'bytes', ...outcome });
   if (outcome.result === 'failed') throw new CheckFailed(found.checks);
-  if (outcome.result === 'unknown') context.warn(`SQLite databases were ${outcome.detail}`);
+  if (outcome.result === 'unknown') context.warn('fallback', `SQLite databases were ${outcome.detail}`);
 }

@@ -70,6 +70,12 @@ async function check(
   found.checks.push({ name, proves: outcome.compared === undefined ? proves : 'contents', ...outcome });
 }
 
+/** A test's copy serves no client, so a doubt about it harms none. */
+function reportDoubt({ context, target }: DatabaseRun, doubt: string): void {
+  if (target.test) context.warn('next-step', doubt);
+  else context.harm('wrong-result', doubt);
+}
+
 function throwIfFailed({ found }: DatabaseRun): void {
   if (found.checks.some(({ result }) => result === 'failed')) throw new CheckFailed(found.checks);
 }
@@ -91,7 +97,7 @@ async function runVerifiers(
       const rows = rowsOf(await member.text(command, locationsOf(run)));
       const value = (kind: string): string | undefined => rows.find(([first]) => first === kind)?.[1];
       for (const [kind, object = '', count] of rows) if (kind === 'expect') expected[object] = Number(count);
-      for (const [kind, text = ''] of rows) if (kind === 'warning') run.context.warn(text);
+      for (const [kind, text = ''] of rows) if (kind === 'warning') reportDoubt(run, text);
       const unchecked = rows.flatMap(([kind, what = '']) => (kind === 'unchecked' ? what : []));
       if (unchecked.length > 0)
         return { result: 'unknown', incomplete: true, detail: `not checked: ${listed(unchecked)}` };
@@ -221,18 +227,19 @@ async function checkContents(run: DatabaseRun, member: Member): Promise<void> {
   if (result === 'passed') await journal.save({ hasMatched: true });
   if (result === 'failed')
     context.warn(
+      'unfinished',
       hasMatchedBefore(run)
         ? 'this backup has passed the check before, so the database may not have loaded it. Read its log'
         : 'clients that delete data can make a good backup fail its contents check. Check the backup with --test. If that passes, stop the clients and restore again',
     );
 }
 
-/** Warns of the checks that left data unexamined, and protects the replaced volumes, which may be the better copy. */
+/** Reports the checks that left data unexamined, and protects the replaced volumes, which may be the better copy. */
 async function noteDoubts(run: DatabaseRun): Promise<void> {
   const { context, target, found } = run;
   const doubts = found.checks.filter(({ incomplete }) => incomplete);
   if (target.test || doubts.length === 0) return;
-  for (const { detail } of doubts) context.warn(`the restored contents are not verified: ${detail}`);
+  for (const { detail } of doubts) context.harm('wrong-result', `the restored contents are not verified: ${detail}`);
   await protectReplaced(run);
 }
 
@@ -249,7 +256,7 @@ async function checkDurableWrite(run: DatabaseRun, member: Member): Promise<void
   await check(run, DURABLE_WRITE, 'placement', prove, unknown);
   const { result, detail } = run.found.checks.at(-1)!;
   if (result === 'unknown')
-    run.context.warn(`it is not known whether the restored server can persist writes: ${detail}`);
+    reportDoubt(run, `it is not known whether the restored server can persist writes: ${detail}`);
 }
 
 export async function checkServer(run: DatabaseRun): Promise<void> {

@@ -16,6 +16,7 @@ export function commandOf({ options, stored, isNamed, at, namespace, test, part 
       'in-place': inPlace,
       overwrite,
       at,
+      accept: options.accept?.join(',') || undefined,
       'old-secrets': options.oldSecrets,
       'as-of': options.asOf,
       name,

@@ -22,6 +22,7 @@ export async function warnOfDeniedDns({ client, warn }: Context, { namespace, se
   const denial = deniedDns([...live, ...added], { namespace, labels: metadata?.labels, containers: spec.containers });
   if (added.length > 0 && denial !== null)
     warn(
+      'next-step',
       `NetworkPolicy ${listed(denial.policies)} keeps ${referenceTo(set)} from DNS, so its members may never become Ready. If they resolve names, create a NetworkPolicy in ${namespace} that allows egress to port 53; the restore need not be restarted`,
     );
 }

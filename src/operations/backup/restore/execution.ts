@@ -153,6 +153,7 @@ export class Execution {
     if (target.inPlace && journal.isHeld && this.safetyCopy === undefined)
       await returnReplicaSets(context, target.namespace, target.set.metadata.name ?? '').catch(({ message }: Error) =>
         context.warn(
+          'unfinished',
           `any replicas in another StatefulSet may still be stopped (${message}). See: perdure volumes kept -n ${target.namespace}`,
         ),
       );
@@ -161,7 +162,7 @@ export class Execution {
     await journal.release(this.safetyCopy !== undefined);
     if (ownsNamespace)
       await deleteOwn(context, NAMESPACES, target.namespace).catch((error: Error) =>
-        context.warn(`namespace ${target.namespace} is left behind: ${error.message}`),
+        context.warn('left-behind', `namespace ${target.namespace} is left behind: ${error.message}`),
       );
   }
 
@@ -211,13 +212,14 @@ export class Execution {
     ))
       if (!isDeployment(set))
         await deleteIfMarked(context, pod, journal.state.token).catch(({ message }: Error) =>
-          context.warn(`pod ${pod.name} may be left behind: ${message}`),
+          context.warn('left-behind', `pod ${pod.name} may be left behind: ${message}`),
         );
     await journal.release(true);
     // Do not undo the restore once its last step has begun, because the restored data has then passed its checks.
     if (canUndo && !context.signal.aborted && !this.#begun.has('finish')) return 'used';
     if (target.inPlace) await warnOfStoppedReplicas(uncancellable(context), namespace, set.metadata.name ?? '');
     context.warn(
+      'unfinished',
       `${namespace}/${set.metadata.name} is ${commands === undefined || commands.assembly || this.#begun.has('finish') ? 'not deleted' : 'left with one member'}, since clients may have written to it. The same command resumes the restore; --no-verify skips the checks of its contents.`,
     );
     return undefined;
@@ -236,7 +238,7 @@ export class Execution {
     if (target.test) await this.#cleanUp();
     else {
       await journal.release(false);
-      for (const note of journal.state.recovered?.notes ?? []) context.warn(note);
+      for (const note of journal.state.recovered?.notes ?? []) context.warn('next-step', note);
     }
     return result;
   }
@@ -244,7 +246,7 @@ export class Execution {
   /** Deletes the namespaces of earlier tests that were killed. */
   async sweep(): Promise<void> {
     await this.#sweep?.().catch((error: Error) =>
-      this.#run.context.warn(`earlier tests may have left namespaces behind: ${error.message}`),
+      this.#run.context.warn('left-behind', `earlier tests may have left namespaces behind: ${error.message}`),
     );
   }
 }

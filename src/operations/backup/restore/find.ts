@@ -56,17 +56,27 @@ export async function findBackup(choice: BackupChoice, context?: Context): Promi
   return { stored, ...found };
 }
 
+export interface Doubts {
+  /** Why the store had later data than the restore would return. */
+  readonly shortfalls: readonly string[];
+  /** Other backups with the same name. */
+  readonly alternatives: readonly string[];
+  /** Why the backup may have been taken after the loss that the user wants to undo. */
+  readonly loss: string | undefined;
+}
+
 /** Reasons why the user may have meant another backup than the one that was chosen for them. */
 export async function doubtsAbout(
   { stored: { store, backup }, at }: FoundBackup,
   { sourceNamespace, history }: SourceChoice,
-): Promise<readonly string[]> {
+  reach: string,
+): Promise<Doubts> {
   const { metadata, spec } = backup;
-  const {
-    found: all,
-    incomplete,
-    errors,
-  } = await readBackups(store, await store.list(spec.statefulSet), spec.statefulSet);
+  const listing = await store.list(spec.statefulSet);
+  const { found: all, incomplete } = await readBackups(store, listing, spec.statefulSet);
+  // Names end with their time.
+  const later = new Map([...listing].filter(([name]) => name > metadata.name));
+  const { errors } = await readBackups(store, later, spec.statefulSet);
   const other = all.map((each) => each.backup.metadata.namespace).find((each) => each !== metadata.namespace);
   const namesakes = all.map((each) => each.backup).filter((each) => hasSameSource(each, backup));
   const hasSeveral = namesakes.some((each) => each.spec.uid !== spec.uid);
@@ -75,30 +85,37 @@ export async function doubtsAbout(
   const own = histories.having((each) => each.metadata.name === metadata.name);
   const rival = own && histories.rivalsOf(own)[0]?.[0];
   const takeover = own && histories.replacementOf(own);
+  const replacement =
+    takeover && `another database replaced this one at ${takeover.time}, and its writes are not restored`;
   const damaged = incomplete.find(
     (each) =>
-      hasSameSource(each, backup) &&
-      isLater(each.status.holdsUntil, backup.status.holdsUntil) &&
-      !isLater(each.status.holdsUntil, at),
+      hasSameSource(each, backup) && isLater(each.status.holdsUntil, reach) && !isLater(each.status.holdsUntil, at),
   );
   const verified = own?.find(({ status }) => status.verifiedAt !== undefined && status.testFailedAt === undefined);
   // A summary that cannot be read must not hold up a restore.
   const lostEnd = at === undefined && (await lostEndOf(store, backup).catch(() => undefined));
-  return [
+  const shortfalls = [
     errors.length > 0 && `a backup was passed over, and may be newer: ${errors.at(-1)}`,
     lostEnd &&
       `the log was shipped until ${lostEnd}, but its end has been deleted from the store. In a versioned bucket, try --as-of`,
     backup.status.testFailedAt &&
       verified &&
       `the last backup that passed a test is ${verified.metadata.name}. To restore that one, name it`,
-    takeover && `another database replaced this one at ${takeover.time}, and its writes are not restored`,
     damaged && `the newer backup ${damaged.metadata.name} has lost some of its files, and cannot be used`,
+    history === undefined && replacement,
+  ];
+  const alternatives = [
+    history !== undefined && replacement,
     rival &&
       history === undefined &&
       `another workload, probably in another cluster, has backups under this name too, such as ${rival.metadata.name}. For those, pass --history ${historyIdOf(rival)}`,
-    at === undefined && whyMayFollowLoss(backup, all),
     other &&
       sourceNamespace === undefined &&
       `this is the backup of ${metadata.namespace}/${spec.statefulSet}. For that of its namesake, pass --source-namespace ${other}`,
-  ].flatMap((each) => each || []);
+  ];
+  return {
+    shortfalls: shortfalls.flatMap((each) => each || []),
+    alternatives: alternatives.flatMap((each) => each || []),
+    loss: at === undefined ? whyMayFollowLoss(backup, all) : undefined,
+  };
 }

@@ -67,9 +67,8 @@ export async function replacedClaims(context: Context, target: Target, backup: B
 }
 
 /**
- * Whether the restore can fill new volumes and then swap them for the current ones. If the current volumes have to be
- * overwritten instead, this warns the user.
- * @throws OperationError if only a permission is missing, because that must not select a more destructive method
+ * Whether there are volumes to swap for new ones.
+ * @throws OperationError if they cannot be swapped, because only the user may choose a more destructive method
  */
 export async function canSwap(context: Context, target: Target, backup: Backup): Promise<boolean> {
   const claims = await replacedClaims(context, target, backup);
@@ -83,10 +82,10 @@ export async function canSwap(context: Context, target: Target, backup: Backup):
     ? 'some of the data is on a volume that ends with its pod'
     : await whyNoNewVolumes(context, target.namespace, claims);
   if (obstacle !== undefined)
-    context.warn(
-      `the claims cannot have new volumes, because ${obstacle}. They are overwritten after a safety copy, and the workload is down for both`,
+    throw new OperationError(
+      `nothing was changed: the claims cannot have new volumes, because ${obstacle}. To save them to the store and overwrite them, with the workload down for both, pass --overwrite`,
     );
-  return obstacle === undefined;
+  return true;
 }
 
 /**
@@ -206,16 +205,17 @@ export async function checkInPlace(
   if (current !== null || claims.length > 0) await checkAccepted(context, target);
   const [now, then] = [current === null ? target.set : typed(current), target.set].map(shapeOf);
   if (now !== then && current?.spec.replicas !== 0)
-    context.warn(`${referenceTo(target.set)} has ${now}, and will have the backup's ${then}`);
+    context.warn('next-step', `${referenceTo(target.set)} has ${now}, and will have the backup's ${then}`);
   const reverted = current === null ? [] : templateDifferences(typed(current), target.set);
   if (reverted.length > 0)
     context.warn(
+      'next-step',
       `the backup's pod template replaces the present one, which differs in ${listed(reverted, 8)}. Apply your manifests again afterwards`,
     );
   const { replicas = 0, updatedReplicas = 0, currentRevision, updateRevision } = current?.status ?? {};
   // A terminating pod of a StatefulSet does not count as updated.
   if (updatedReplicas < replicas && (updateRevision === undefined || currentRevision !== updateRevision))
-    context.warn(
+    context.note(
       `a rollout is unfinished. If this restore is undone, all members of ${referenceTo(target.set)} start from its newest template`,
     );
 }

@@ -48,7 +48,7 @@ async function enforcementFor(run: Run): Promise<Enforcement> {
     spec.egress?.length > 0 && !name.startsWith(ISOLATION) ? name : [],
   );
   if (others.length === 0) return (await reportedEnforcement(context)) ?? probeEnforcement(run);
-  context.warn(`the test may also reach whatever NetworkPolicy ${listed(others)} allows`);
+  context.warn('next-step', `the test may also reach whatever NetworkPolicy ${listed(others)} allows`);
   return probeEnforcement(run);
 }
 
@@ -95,12 +95,16 @@ async function takeOffline({ context, target, stored }: Run, profile: DataProfil
     }
   target.set = set;
   const without = [...alone.removed, ...(keepsDns ? [] : ['DNS']), "other namespaces' addresses"];
-  warn(`only the database of ${referenceTo(set)} starts, without ${listed(without, 10)}, because ${because}`);
+  warn(
+    'fallback',
+    `only the database of ${referenceTo(set)} starts, without ${listed(without, 10)}, because ${because}`,
+  );
   const running = [
     'the database',
     ...(set.spec.template.spec.initContainers ?? []).map(({ name }) => `init container ${name}`),
   ];
   warn(
+    'fallback',
     `the test cannot rule out connections from ${listed(running, 10)} to ${keepsDns ? 'a host name, or to ' : ''}an IP address that is public, IPv6, or not in the backup's manifests`,
   );
 }
@@ -116,7 +120,7 @@ export async function isolate(run: Run): Promise<void> {
   const enforcement = await enforcementFor(run);
   if (enforcement.is === 'enforced') return;
   if (enforcement.is === 'unknown')
-    context.warn(`the test could not find out whether NetworkPolicies are enforced: ${enforcement.why}`);
+    context.warn('fallback', `the test could not find out whether NetworkPolicies are enforced: ${enforcement.why}`);
   const because =
     enforcement.is === 'unknown'
       ? 'the cluster may not enforce NetworkPolicies'
@@ -125,6 +129,7 @@ export async function isolate(run: Run): Promise<void> {
   if (isDatabase && target.profile !== undefined) return takeOffline(run, target.profile, because);
   target.staysStopped = because;
   context.warn(
+    'fallback',
     `${referenceTo(target.set)} is not started, because ${because}. If it cannot reach its source, pass --source-is-gone`,
   );
 }

@@ -109,7 +109,7 @@ export async function loadVolumes(run: Run): Promise<void> {
   await withMovers(run, async (movers) => {
     const loaded: Loaded[] = [];
     if (!(await movers.admit()))
-      context.warn('the namespace admits no pod as root, so all restored files belong to the user of the workload');
+      context.note('the namespace admits no pod as root, so all restored files belong to the user of the workload');
     for (const [index, ordinal] of (ordinals.length > 0 ? ordinals : [start]).entries()) {
       // A member's claims are mounted together, even those that stay empty, so that all end up in one zone.
       const claims = memberClaims(set, ordinal, storage.claimSizes, storage.claimMetadata).filter(

@@ -57,6 +57,7 @@ async function provideNamed(run: Run, claim: KubeObject): Promise<void> {
   await provideClaim(run, claim);
   if (run.target.storage.guessed.includes(name))
     run.context.warn(
+      'next-step',
       `the backup does not describe claim ${name}: created with ${claim.spec.resources.requests.storage}`,
     );
 }
@@ -69,7 +70,7 @@ export async function provideOtherClaims(run: Run): Promise<void> {
     const found = await claimIn(context, target.namespace, name);
     if (found === null) await provideNamed(run, claim);
     else if (!target.inPlace && target.peers.length === 0 && !isMarked(found, journal.state.token))
-      context.warn(`claim ${name} exists and is used as it is: it is not restored`);
+      context.warn('next-step', `claim ${name} exists and is used as it is: it is not restored`);
   }
 }
 

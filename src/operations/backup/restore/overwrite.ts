@@ -38,10 +38,13 @@ async function recordReplaced(run: Run, current: StatefulSet): Promise<void> {
   const isUnfinished = undoes !== undefined || (replaced !== undefined && replaced.uid !== uid);
   const saved = await saveRunningDatabase(run, current).catch((error: Error) => {
     if (!isUnfinished || context.signal.aborted) throw error;
-    return void context.warn('the database of the unfinished restore could not be saved, so only its files are');
+    return void context.warn(
+      'fallback',
+      'the database of the unfinished restore could not be saved, so only its files are',
+    );
   });
   if (saved?.databaseCopy !== undefined)
-    context.warn(`the database as it ran before the stop is in ${saved.databaseCopy}`);
+    context.note(`the database as it ran before the stop is in ${saved.databaseCopy}`);
   if (isUnfinished || (replaced !== undefined && replicas === 0)) return;
   await recordReplacing(context, placeOf(run.target), []);
   await journal.save({ replaced: { uid, replicas, ...saved }, safetyCopy: undefined });
@@ -66,6 +69,7 @@ async function scaleBack(
   const wasStopped = live.spec.replicas === 0 || live.metadata.generation !== stopped.metadata.generation;
   if (wasStopped && replicas > 0)
     context.warn(
+      'unfinished',
       `${referenceTo(live)} was stopped, and may not be back yet. See: perdure why ${referenceTo(live)} -n ${target.namespace}`,
     );
 }
@@ -123,7 +127,7 @@ export async function stopAndCopy(run: Run): Promise<void> {
     );
     const safetyCopy = better ?? files;
     if (safetyCopy !== files && claims.length > 0)
-      context.warn(`the files that this run found on the claims are in ${files}`);
+      context.note(`the files that this run found on the claims are in ${files}`);
     await journal.save({ safetyCopy });
     run.found.stopped = { scaled, startAgain };
   } catch (error) {

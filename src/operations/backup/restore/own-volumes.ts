@@ -89,6 +89,7 @@ export async function ownVolumes(run: DatabaseRun, loader: Loader, loaded: reado
   if ((await findUnwritable(run, loader)) !== undefined) throw refusal('a change of its owner did not help');
   if (!target.test)
     context.warn(
+      'next-step',
       `the new volumes were given to user ${owner}. Those of further members will not be, unless you set securityContext.fsGroup in the pod template`,
     );
 }
@@ -103,6 +104,7 @@ export async function warnOfRootVolumes(run: Omit<Run, 'journal'>): Promise<void
     .catch(() => false);
   if (admitsRoot) return;
   context.warn(
+    'next-step',
     `if new volumes belong to root, the restore will be refused before it stops anything: the pods have no fsGroup, and the namespace admits no pod as root. ${fixFor(target)}`,
   );
 }

@@ -1,5 +1,6 @@
 // An application or a database cluster can have several workloads. This file splits its restore into parts, one for
 // each workload.
+
 import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, OperationError } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';
@@ -8,6 +9,7 @@ import { isWorkload } from '../../workload/workload.ts';
 import { isReleaseRecord } from '../application/objects.ts';
 import { isMetadataStore, splitSets } from '../joint.ts';
 import { openBackup, type StoredBackup } from '../stored.ts';
+import { checkAskedFor } from './asked-for.ts';
 import type { Request } from './plan.ts';
 
 const keyOf = ({ kind, metadata }: KubeObject): string => `${kind}/${metadata.name}`;
@@ -76,6 +78,7 @@ async function applicationParts(context: Context, request: Request): Promise<rea
     throw new OperationError(
       `--name, --member, --size, --query and --in-place apply to one workload. Name a part of the application, such as ${stored.store.address(status.parts[0]!.name)}`,
     );
+  await checkAskedFor(context, request, []);
   if (stored.isEdited && test)
     throw new OperationError(`${stored.address}/manifests.yaml was edited or damaged after the backup`);
   const parts: StoredBackup[] = [];
@@ -89,7 +92,7 @@ async function applicationParts(context: Context, request: Request): Promise<rea
     isCopy ? belongsToSource(object) : isReleaseRecord(object) && namespace !== metadata.namespace,
   );
   if (left.length > 0 && !test)
-    context.warn(`not restored, because they belong to the source: ${listed(left.map(keyOf), 8)}`);
+    context.note(`not restored, because they belong to the source: ${listed(left.map(keyOf), 8)}`);
   const manifests = distribute(
     parts.map((part) => part.manifests),
     stored.manifests.filter((object) => !left.includes(object)),

@@ -160,7 +160,7 @@ export async function checkAccepted(context: Context, target: Target): Promise<v
  */
 export async function prepare(run: Run, scope: 'all' | 'missing' = 'all'): Promise<void> {
   const { context, target, journal } = run;
-  const { client, warn } = context;
+  const { client, note, warn } = context;
   const { namespace, changed, test, set } = target;
   if ((await client.get(NAMESPACES, namespace).catch(nullIfMissing)) === null) {
     const labels = test ? { [TEST_LABEL]: 'true', [TEST_OF_LABEL]: set.metadata.name } : {};
@@ -172,7 +172,7 @@ export async function prepare(run: Run, scope: 'all' | 'missing' = 'all'): Promi
   );
   for (const { target: where, object } of scope === 'all' ? await leaderRecords(context, target) : []) {
     await deleteObject(context, where, object, underLock(context));
-    warn(`deleted ${where.resource}/${object.metadata.name}, which former members left behind`);
+    note(`deleted ${where.resource}/${object.metadata.name}, which former members left behind`);
   }
   await announce(run, placed(target));
   for (const { target: where, object } of placed(target)) {
@@ -204,10 +204,10 @@ export async function prepare(run: Run, scope: 'all' | 'missing' = 'all'): Promi
       else throw new OperationError(text);
     }
   }
-  if (changed.length > 0 && !test) warn(`changed, to keep the copy apart from its source: ${changed.join(', ')}`);
+  if (changed.length > 0 && !test) note(`changed, to keep the copy apart from its source: ${changed.join(', ')}`);
   for (const volume of volumesOf(set, ''))
     if (kindOf(set, volume) === 'external' && volume.csi === undefined)
-      warn(`the ${sourceOf(volume)} volume ${volume.name} is not restored: the copy mounts whatever is there`);
+      note(`the ${sourceOf(volume)} volume ${volume.name} is not restored: the pods mount whatever is there`);
 }
 
 /**
@@ -221,6 +221,6 @@ export async function applyPolicy({ client, warn }: Context, { namespace, object
       await client.create(target, object, { fieldManager: FIELD_MANAGER }).catch((error: unknown) => {
         if (isStatus(error, 'AlreadyExists')) return;
         const why = isMissing(error) ? 'its CRD is not installed' : (error as Error).message;
-        warn(`${kind} ${object.metadata.name} was not restored: ${why}`);
+        warn('next-step', `${kind} ${object.metadata.name} was not restored: ${why}`);
       });
 }

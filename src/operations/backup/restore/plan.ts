@@ -11,14 +11,13 @@ import type { LogPlace } from '../../databases/log/span.ts';
 import { type MoverOptions, PENDING_MS } from '../../movers/mover.ts';
 import { firstMember } from '../../workload/workload.ts';
 import { withManifestsAt } from '../history/manifests.ts';
-import { piecesOfLog } from '../log-pieces.ts';
-import { isFromFuture } from '../retention.ts';
-import { logAfter, whyMayLackWrites } from '../stored-log.ts';
+import { logAfter } from '../stored-log.ts';
 import type { Abandoned } from './abandoned.ts';
 import { abandonedLoad, abandonedSwap, inheritedFrom } from './abandoned.ts';
+import { checkAskedFor } from './asked-for.ts';
 import { commandOf } from './command.ts';
 import { warnOfDeniedDns } from './dns.ts';
-import { type BackupChoice, doubtsAbout, type FoundBackup, findBackup } from './find.ts';
+import { type BackupChoice, type FoundBackup, findBackup } from './find.ts';
 import { canSwap, checkInPlace, withReplacedFields } from './in-place.ts';
 import { accessFor } from './load-volumes.ts';
 import { checkPlace } from './place.ts';
@@ -30,9 +29,6 @@ import { planStaging, podAdapter } from './staging.ts';
 import type { RestoreState } from './state.ts';
 import { loadingSteps, type Step, startingSteps } from './steps.ts';
 import { checkSetAside, type Target, type TargetOptions, targetOf } from './target.ts';
-
-export const LOG_NOT_REPLAYED =
-  'the archived log is not replayed when a specific backup is named. For the later writes, add --at with a time that "backup list" shows as recoverable';
 
 export interface RestoreOptions extends BackupChoice, TargetOptions, MoverOptions, Acceptance {
   /** Restores one member into a temporary namespace, checks it, and deletes it. */
@@ -102,7 +98,7 @@ export const journalKey = ({ namespace, set, inPlace }: Target): JournalKey => (
 });
 
 export async function requestOf(context: Context, options: RestoreOptions): Promise<Request> {
-  const { clock, random, warn } = context;
+  const { clock, random } = context;
   const startedAt = rfc3339Micro(clock.now());
   const test = options.test === true || options.testIn !== undefined;
   if (test && options.verify === false) throw new OperationError('a restore test always verifies. Omit --no-verify');
@@ -117,7 +113,6 @@ export async function requestOf(context: Context, options: RestoreOptions): Prom
   if (options.measure && options.at !== undefined)
     throw new OperationError('--measure compares with the source as it is now, so it cannot be combined with --at');
   const found = await findBackup({ ...options, test }, context);
-  if (!found.isNamed) for (const warning of await doubtsAbout(found, options)) warn(warning);
   const namespace = test
     ? (options.testIn ?? `restore-test-${nameSuffix(random, 8)}`)
     : (options.namespace ?? found.stored.backup.metadata.namespace);
@@ -203,26 +198,13 @@ export async function planOf(context: Context, request: Request): Promise<Plan> 
     throw new OperationError(
       `${edited}. Nothing was changed. If you edited it, remove manifestsSha256 from backup.yaml`,
     );
-  if (isEdited) context.warn(edited);
-  if (backup.status.testFailedAt !== undefined)
-    context.warn(`${address} failed its test at ${backup.status.testFailedAt}`);
-  if (!isNamed && isFromFuture(backup, context.clock.now()))
-    context.warn(`${address} is dated in the future, so it may not be the latest backup. To restore another, name it`);
+  if (isEdited) context.warn('next-step', `${edited}. If you did not edit it, check the restored objects`);
   const isAlone = isNamed && at === undefined;
   const pieces = isAlone ? [] : await logAfter(base, options.keyFile, savesLog ? undefined : at, lastPiece);
   const stored = pieces.length === 0 || options.logManifests === false ? base : withManifestsAt(base, pieces, at);
-  const lack = whyMayLackWrites(
-    backup,
-    pieces.map((each) => each.backup),
-    at,
-  );
-  if (lack !== undefined) context.warn(lack);
-  if (pieces.length > 0 && backup.status.logTestFailedAt !== undefined)
-    context.warn(`the log after ${address} failed its test at ${backup.status.logTestFailedAt}`);
+  if (request.undoes === undefined) await checkAskedFor(context, request, pieces);
   for (const piece of pieces.filter((each) => each.isEdited))
-    context.warn(`${piece.address}/manifests.yaml was edited or damaged, and is ignored`);
-  if (isAlone && part === undefined && (await piecesOfLog(stored.store, backup)).length > 0)
-    context.warn(LOG_NOT_REPLAYED);
+    context.warn('fallback', `${piece.address}/manifests.yaml was edited or damaged, and is ignored`);
   const {
     queries = [],
     verify = true,
@@ -275,6 +257,7 @@ export async function planOf(context: Context, request: Request): Promise<Plan> 
   const hasServed = state.phase === 'committed' && (!target.commands?.assembly || state.isImported);
   if (hasServed)
     context.warn(
+      'next-step',
       `nothing is loaded now: the restore that began at ${state.startedAt} has put this data into service, and clients may have changed it since. To load the backup again, let this restore finish, and then restore in place`,
     );
   const found = {

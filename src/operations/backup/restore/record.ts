@@ -42,13 +42,19 @@ export async function recordSafetyCopy({ context }: Run, kept: VolumeSet, safety
   await updateSet(context, kept, { safetyCopy })
     .then(() => updateLedger(context, ledgerOf(kept), (ledger) => afterSafetyCopy(ledger, volumeNames(kept))))
     .catch(({ message }: Error) =>
-      context.warn(`the safety copy could not be recorded (${message}), so a release may need ${flagFor('only-copy')}`),
+      context.warn(
+        'guarded',
+        `the safety copy could not be recorded (${message}), so a release may need ${flagFor('only-copy')}`,
+      ),
     );
 }
 
 /** Call it if the replaced volumes have no safety copy. */
 export function warnOfUnsaved({ context }: Run): void {
-  context.warn(`no backup has the replaced data, so releasing the previous volumes will need ${flagFor('only-copy')}`);
+  context.warn(
+    'guarded',
+    `no backup has the replaced data, so releasing the previous volumes will need ${flagFor('only-copy')}`,
+  );
 }
 
 /** Marks a workload that has taken its source's place, so that its backups continue the same history. */
@@ -67,6 +73,9 @@ export async function continueHistory({ context, target, stored: { backup } }: R
     const annotations = { [LINEAGE_ANNOTATION]: JSON.stringify({ restoredAt: rfc3339(clock.now()), readAt, origins }) };
     await client.patch(workloads, name, 'merge', { metadata: { annotations } });
   } catch (error) {
-    context.warn(`the restore could not be recorded (${(error as Error).message}), so retention will report a change`);
+    context.warn(
+      'next-step',
+      `the restore could not be recorded (${(error as Error).message}), so retention will report a change`,
+    );
   }
 }

@@ -63,7 +63,7 @@ export async function recover(run: DatabaseRun): Promise<void> {
       throw new OperationError(
         `${message}. Choose a time before ${recovered.time} with --at, or do without it with --no-verify`,
       );
-    context.warn(message);
+    context.warn('next-step', `${message}. Drop it again`);
   }
   await journal.save({ recovered });
 }

@@ -43,6 +43,8 @@ export async function releaseFields({ client, warn }: Context, target: Target, t
     if (managedFields.length === 0) continue;
     await client
       .patch(where, name, 'merge', { metadata: { managedFields } })
-      .catch((error: Error) => warn(`a server-side apply of ${kind} ${name} may report conflicts: ${error.message}`));
+      .catch((error: Error) =>
+        warn('fallback', `a server-side apply of ${kind} ${name} may report conflicts: ${error.message}`),
+      );
   }
 }

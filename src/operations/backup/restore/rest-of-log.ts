@@ -91,7 +91,10 @@ export async function withRestOfLog(context: Context, request: Request): Promise
       : { ...request, ...(await findBackup({ ...options, test: request.test }, context)) };
   } catch (error) {
     context.signal.throwIfAborted();
-    context.warn(`the rest of the log could not be saved from ${namespace}/${name}: ${(error as Error).message}`);
+    context.warn(
+      'fallback',
+      `the rest of the log could not be saved from ${namespace}/${name}: ${(error as Error).message}`,
+    );
     return request;
   }
 }

@@ -83,7 +83,7 @@ export async function planRestore(options: RestoreOptions, given: OperationConte
     if (run.staging) await warnOfRootVolumes(run);
   }
   const advice = suggestJob(context, sourceBytesOf(stored.backup));
-  for (const each of advice) context.warn(each);
+  for (const each of advice) context.note(each);
   const steps = plans.map(({ abandoned, undoSwap, loading, starting }) => [
     ...(abandoned?.recovery === 'discard' || undoSwap ? [UNDO] : []),
     ...loading,
@@ -159,10 +159,10 @@ async function putBack(
       failed,
     };
     await execute(context, request, await settledPlans(context, request));
-    context.warn(`the restore failed, and the workload has its previous data again, from ${safetyCopy}`);
+    context.warn('unfinished', `the restore failed, and the workload has its previous data again, from ${safetyCopy}`);
     return true;
   } catch (error) {
-    context.warn(`the return to the previous data failed too: ${(error as Error).message}`);
+    context.warn('unfinished', `the return to the previous data failed too: ${(error as Error).message}`);
     return false;
   }
 }
@@ -206,7 +206,7 @@ async function execute(context: Context, request: Request, plans: readonly Plan[
       await recordTest(context, stored, { ...failure, ...(corrupt && { logVerifiedUntil: undefined }) }).catch(
         () => {},
       );
-    if (corrupt !== undefined) context.warn(wayAround(corrupt, stored, plans[0]!.run.pieces));
+    if (corrupt !== undefined) context.warn('unfinished', wayAround(corrupt, stored, plans[0]!.run.pieces));
     // Abort in reverse order, because the first execution deletes a test's namespace, which the others also use.
     for (const each of executions.toReversed()) {
       const undoes = await each.abort();
@@ -215,13 +215,14 @@ async function execute(context: Context, request: Request, plans: readonly Plan[
         safetyCopy === undefined ||
         (undoes &&
           (await putBack(
-            { ...uncancellable(context), accepted: ['volatile-data', 'side-effects'] },
+            { ...uncancellable(context), accepted: ['volatile-data', 'side-effects', 'other-data'] },
             { ...request, undoes, failed: each.journal },
             safetyCopy,
           )))
       )
         continue;
       context.warn(
+        'unfinished',
         `to return to the data from before this restore: perdure restore ${shellQuote(safetyCopy)} --in-place${options.keyFile ? ' (with the same --key-file)' : ''}`,
       );
     }
@@ -236,6 +237,11 @@ async function execute(context: Context, request: Request, plans: readonly Plan[
   const result = stored.backup.status.parts === undefined ? results[0]! : applicationResult(request, parts);
   const isCutShort = plans.some(({ run: { target } }) => target.needsIsolation && target.staysStopped !== undefined);
   if (isJudged && !isCutShort) await recordTest(context, stored, testPassed(context, result, plans[0]!.run));
+  if (test && !result.verified && !result.onlyBaseVerified)
+    context.harm(
+      'wrong-result',
+      `the test has not verified the backup's data. To check it your own way, ${stored.backup.spec.method === undefined ? 'add --query' : 'take the backup with hooks or snapshots, and let its test start the workload'}`,
+    );
   if (!test && request.undoes === undefined) {
     const isCopy = request.namespace !== stored.backup.metadata.namespace || options.name !== undefined;
     const restored = parts.map(({ run }) => run.target);

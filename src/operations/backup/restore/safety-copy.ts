@@ -1,7 +1,7 @@
 // Backs up the data that an in-place restore replaces.
 
 import { parseTime, rfc3339 } from '../../../base/time.ts';
-import { type Context, OperationError } from '../../base/context.ts';
+import { type Context, OperationError, SILENT } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';
 import type { Replaced } from '../../custody/record.ts';
 import { hasStaleReplica } from '../../custody/swap/stale-replicas.ts';
@@ -153,6 +153,7 @@ export async function saveRunningDatabase(
     context.signal.throwIfAborted();
     if (await canCopyFilesInstead(context, workload)) {
       context.warn(
+        'fallback',
         `only the files of the running database are saved, because its own backup failed: ${(error as Error).message}`,
       );
       return {};
@@ -180,7 +181,7 @@ async function keepsDataOnClaims(
   const { set, profile } = workload;
   if (savesMemory(backupMethodOf(profile))) return false;
   const surveyed = async (): Promise<boolean> => {
-    const { leader, member, commands } = await openSource({ ...context, report() {}, warn() {} }, workload);
+    const { leader, member, commands } = await openSource({ ...context, ...SILENT, report() {} }, workload);
     const container = containerFor(set, profile, leader.pod.spec.containers)!;
     const survey = commands.survey && (await surveyOf(member, commands.survey, container));
     return leader.facts.persistent !== false && areOnClaims(set, survey?.data);
@@ -201,7 +202,7 @@ export async function saveVolatileData(run: Run): Promise<VolatileData | undefin
   if (!hasOwnBackup(workload.profile) || (await keepsDataOnClaims(run, workload))) return undefined;
   const { databaseCopy: address, filesSuffice, pod, staleReplicas } = await saveRunningDatabase(run, set);
   if (address === undefined) return undefined;
-  context.warn(`the database as it ran before the stop is in ${address}`);
+  context.note(`the database as it ran before the stop is in ${address}`);
   return filesSuffice === 'never' ? { address, pod, staleReplicas } : { staleReplicas };
 }
 
@@ -221,7 +222,7 @@ export async function checkCanSave(run: Omit<Run, 'journal'>): Promise<void> {
     context.signal.throwIfAborted();
     if (!(error instanceof OtherTopology)) throw notSaved(set, error);
   });
-  context.warn('the running database is backed up before it stops. A dry run does not try that backup');
+  context.note('the running database is backed up before it stops. A dry run does not try that backup');
 }
 
 /**
@@ -245,11 +246,12 @@ export async function saveKeptVolumes(run: Run): Promise<void> {
       holdsUntil: rfc3339(parseTime(createdAt)),
     });
     if (safetyCopy === undefined) await journal.save({ safetyCopy: files });
-    else context.warn(`the files of the previous volumes are in ${files}`);
+    else context.note(`the files of the previous volumes are in ${files}`);
     await recordSafetyCopy(run, kept, files);
   } catch (error) {
     warnOfUnsaved(run);
     context.warn(
+      'guarded',
       `the replaced data is only on the kept volumes, because its safety copy failed: ${(error as Error).message}`,
     );
   }

@@ -5,7 +5,7 @@ const schedule = (name: string, spec = {}) => ({ metadata: { name }, spec });
 async function after(items, { wereLost = true, kind = 'StatefulSet' } = {}) {
   const [started, warnings] = [[], []];
   const client = { list: async () => ({ items: await items }), patch: async (_, name) => started.push(name) };
-  const context = { client, clock: { now: () => 0 }, warn: (text) => warnings.push(text) };
+  const context = { client, clock: { now: () => 0 }, warn: (_, text) => warnings.push(text) };
   await resumeBackups(context, [{ namespace: 'shop', set: { kind, metadata: { name: 'db' } } }], { wereLost });
   return { started, warnings: warnings.join() };
 }

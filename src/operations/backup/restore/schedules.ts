@@ -25,15 +25,17 @@ export async function resumeBackups(
     for (const schedule of items.filter((one) => restored.some((each) => backsUp(one, each.set)))) {
       const { name = '' } = schedule.metadata;
       await client.patch(target, name, 'merge', { metadata: { annotations } });
-      if (schedule.spec.suspend) warn(`BackupSchedule ${name} is suspended, so the restored data is not backed up yet`);
+      if (schedule.spec.suspend)
+        warn('next-step', `BackupSchedule ${name} is suspended, so the restored data is not backed up yet`);
     }
     const bare = restored.find((each) => !items.some((schedule) => backsUp(schedule, each.set)));
     if (!wereLost || bare === undefined) return;
     const workload = referenceTo(bare.set);
     warn(
+      'next-step',
       `no BackupSchedule covers ${workload}. ${restored.length === 1 ? 'To bring its own back, repeat this command with --protect' : 'Apply yours again'}. For a new one: perdure protect ${workload} -n ${namespace} --store STORE`,
     );
   } catch (error) {
-    warn(`no backup of the restored data was requested (${(error as Error).message}). Take one now`);
+    warn('next-step', `no backup of the restored data was requested (${(error as Error).message}). Take one now`);
   }
 }

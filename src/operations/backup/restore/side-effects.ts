@@ -51,7 +51,7 @@ export async function warnOfSideEffects(context: Context, target: Target, backup
     `${backup.metadata.namespace}/${backup.spec.statefulSet}`,
     `${target.namespace}/${nameOf(set)}`,
   ];
-  if (source !== replaced) context.warn(`this is a backup of ${source}, but it replaces the data of ${replaced}`);
+  if (source !== replaced) context.note(`this is a backup of ${source}, but it replaces the data of ${replaced}`);
   const changed = await changedObjects(context, target);
   const names = changed.map((each) => `${each.kind} ${nameOf(each)}`);
   const { replayed } = target;
@@ -59,6 +59,7 @@ export async function warnOfSideEffects(context: Context, target: Target, backup
   const { template } = manifestOf(set).spec;
   if (replayed && source === replaced && !deepEqual(template.spec, target.set.spec.template.spec))
     context.warn(
+      'next-step',
       `${replaced} gets the backup's pod template, although its data is replayed to ${replayed.until}. Apply later changes to the template again`,
     );
 }

@@ -154,7 +154,10 @@ async function stopCopy({ context, target, cluster = [target.set] }: DatabaseRun
       () => 'so it was scaled to zero. Fix its addresses before you scale it up and resume the restore',
       ({ message }: Error) => `but could not be stopped (${message}). Scale it to zero now`,
     );
-    context.warn(`${target.namespace}/${set.metadata.name} can damage the cluster that it has joined, ${outcome}`);
+    context.warn(
+      'unfinished',
+      `${target.namespace}/${set.metadata.name} can damage the cluster that it has joined, ${outcome}`,
+    );
   }
 }
 
@@ -215,7 +218,8 @@ function warnOfBlockedCommits({ context, target, found: { commit, member } }: Ru
   if (target.inPlace || !commit?.known) return;
   const { needed, setting, fallsBack } = commit.value;
   if (fallsBack || needed < Math.max(1, replicas)) return;
-  context.warn(
+  context.harm(
+    'locked-out',
     `${member} cannot commit: ${setting} requires ${counted(needed, 'replica')}, and the restore starts ${Math.max(0, replicas - 1)}. Change that setting, or add replicas`,
   );
 }

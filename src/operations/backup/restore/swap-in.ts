@@ -102,6 +102,7 @@ export async function swapBack(context: Context, set: VolumeSet): Promise<void> 
   await returnReplicaSets(context, set.namespace, nameOf(set.workload));
   if (kept !== undefined)
     context.warn(
+      'guarded',
       `clients may have written to the volumes ${setName(kept)}, so they are kept. Mount their claims to recover those writes. To delete them: ${commandFor('release', kept)} --accept only-copy`,
     );
 }
@@ -123,10 +124,11 @@ export async function abortSwap({ context, target, journal }: Run, stays: boolea
     // The restored workload could not be seen to stop, so neither its data nor the former would serve when its node returns.
     const restored = journal.state.phase === 'committed' && !stays ? await currentOf(context, target) : null;
     const obstacle = restored && (await whyCannotStop(context, podsOf(restored, await podsIn(context, namespace))));
-    if (obstacle) context.warn(obstacle);
+    if (obstacle) context.warn('unfinished', obstacle);
     if (stays || obstacle) {
       await warnOfStoppedReplicas(context, namespace, nameOf(set));
       return void context.warn(
+        'unfinished',
         `${namespace}/${nameOf(set)} stays on the restored data, since clients may have written to it. The same command resumes the restore. To undo it: ${wayBack}`,
       );
     }
@@ -136,6 +138,7 @@ export async function abortSwap({ context, target, journal }: Run, stays: boolea
       await swapBack(context, kept);
     }
     context.warn(
+      'unfinished',
       `the restore failed, and ${namespace}/${nameOf(set)} ${kept ? 'is back on its previous volumes. It may have restarted, and lost settings that were changed at run time: check its data' : 'was not stopped or changed'}`,
     );
     await discardStaged(context, namespace, nameOf(set), journal.state);
@@ -150,6 +153,7 @@ export async function abortSwap({ context, target, journal }: Run, stays: boolea
         ? `To return to the previous volumes: ${wayBack}`
         : `Run this command again, because its lock blocks other changes. See also: perdure volumes kept -n ${namespace}`;
     context.warn(
+      'unfinished',
       `the restore could not be undone completely: ${(error as Error).message}. No data was deleted. ${next}`,
     );
   } finally {

@@ -7,6 +7,7 @@ import { policySpec } from '../../base/data-policy.ts';
 import type { StatefulSet } from '../../base/observed.ts';
 import { unlessForbidden } from '../../base/reads.ts';
 import { listed } from '../../base/text.ts';
+import { refuseUnlessAccepted } from '../../custody/risks.ts';
 import { claimsIn } from '../../custody/swap/rebind.ts';
 import { setsIn } from '../../custody/swap/volume-set.ts';
 import type { BackupMethod } from '../../databases/backup-method.ts';
@@ -45,6 +46,9 @@ import { inTemporaryClasses } from './test-classes.ts';
 
 /** The label that allows a restore test to overwrite and delete objects in a namespace. */
 export const TEST_LABEL = 'perdure.dev/restore-test';
+
+const ANY_MAY_LEAD =
+  "each member gets its own files back, and the backup does not say which one led. If one that was behind becomes the leader, the others' later writes are lost";
 
 export interface TargetOptions {
   readonly sourceIsGone?: boolean | undefined;
@@ -164,8 +168,8 @@ async function underName(
   const live = await selectorsIn(context.client, namespace, [SERVICES, POD_DISRUPTION_BUDGETS]);
   const { mentions, ...result } = renamed(saved, name, metadata.namespace, live);
   if (mentions.length > 0 && namespace === metadata.namespace)
-    context.warn(
-      `a name of the source's Services remains in ${listed(mentions, 8)}. If that is an address, the copy connects to its source`,
+    context.note(
+      `a name of the source's Services remains in ${listed(mentions, 8)}. If that is an address, the copy cannot reach it`,
     );
   return { ...result, objects: labelledAsCopy(result.objects, name) };
 }
@@ -199,15 +203,15 @@ function confined(
 ): StatefulSet {
   const { set, removed } = unshared(saved);
   if (removed.length > 0)
-    context.warn(`the test runs without ${listed(removed, 8)}, which it would share with the source`);
+    context.note(`the test runs without ${listed(removed, 8)}, which it would share with the source`);
   if (sourceIsGone || database === undefined) return set;
   if (needsApi(database))
-    context.warn('the test cannot rule out connections to ports 443, 6443 and 8443, which are open for the API server');
+    context.note('the test cannot rule out connections to ports 443, 6443 and 8443, which are open for the API server');
   // Keep the sidecars if something may connect to the database through them. That could be another workload in the same
   // restore (`peers`), or the commands of a custom profile.
   else if (peers !== undefined || !PROFILES.some(({ name }) => name === database.name)) return set;
   const needed = needsApi(database) ? databaseOnly(set, database) : withoutBystanders(set, database);
-  if (needed.removed.length > 0) context.warn(`the test runs the database without ${listed(needed.removed, 8)}`);
+  if (needed.removed.length > 0) context.note(`the test runs the database without ${listed(needed.removed, 8)}`);
   return needed.set;
 }
 
@@ -265,8 +269,6 @@ export async function targetOf(
   const whole = test ? confined(context, fenced, commands && profile, choices) : fenced;
   const hasPeers =
     commands === undefined && isMoved && (status.volumes?.length ?? 0) > 0 && storesPeers(whole, profile);
-  const warning = hasPeers && !test && fileCopyRuleFor(whole, profile)?.ifMoved;
-  if (warning) context.warn(warning);
   const peerAddresses = "its files may have the addresses of the source's members";
   const staysStopped = !test
     ? undefined
@@ -286,10 +288,12 @@ export async function targetOf(
     throw new OperationError(
       `a copy of ${metadata.namespace}/${spec.statefulSet} could join or disturb it: ${shares.join('; ')}. Nothing was changed. ${strays.length > 0 && !isRenamed ? "Correct the address in the backup's manifests, or in the Secret. " : ''}If the source and its state are gone or unreachable, pass --source-is-gone`,
     );
+  const lossByMove = hasPeers && !test && fileCopyRuleFor(whole, profile)?.ifMoved;
+  if (lossByMove) refuseUnlessAccepted(context, 'other-data', lossByMove);
 
   const settings = (): string[] => linesOf(objects).map(({ line }) => line);
   const advice = !test && !inPlace && commands?.restoreWarning?.(placed.spec.template.spec.containers, settings());
-  if (advice) context.warn(advice);
+  if (advice) context.warn('next-step', advice);
 
   const isClaim = ({ kind }: KubeObject): boolean => kind === 'PersistentVolumeClaim';
   const chosen = chooseVolumes(whole, backup, named.names, { ...choices, inPlace, sizes });
@@ -323,10 +327,9 @@ export async function targetOf(
     .filter((object) => object !== found && !isClaim(object) && !(isMoved && isFence(object)))
     .filter((object) => choices.member === undefined || !isLeaderRecord({ set, profile }, object));
   const elects = commands === undefined && profile !== undefined && !profile.votes && (set.spec.replicas ?? 1) > 1;
-  if (elects && !test && !others.some((object) => isLeaderRecord({ set, profile }, object)))
-    context.warn(
-      "each member gets its own files back, and the backup does not say which one led. If one that was behind becomes the leader, the others' later writes are lost: check the data before clients connect",
-    );
+  const lacksLeader = elects && !test && !others.some((object) => isLeaderRecord({ set, profile }, object));
+  if (lacksLeader && needsApi(profile)) refuseUnlessAccepted(context, 'other-data', ANY_MAY_LEAD);
+  else if (lacksLeader) context.warn('next-step', `${ANY_MAY_LEAD}: check the data before clients connect`);
   // A single NetworkPolicy confines all workloads of a restore test, so it must stay until all of them are gone. It is
   // therefore created only with the first workload, which is cleaned up last.
   const confining = isolationPolicies(set, profile).filter(
@@ -335,7 +338,7 @@ export async function targetOf(
   // Drop the source's NetworkPolicies: policies are additive, so they would allow traffic that the test blocks.
   const inTest = [...confining, ...others.filter(({ kind }) => kind !== 'NetworkPolicy')];
   if (isCopy)
-    context.warn(
+    context.note(
       `the copy cannot reach the Services and members of ${metadata.namespace}/${spec.statefulSet} by name. To allow that, remove the hostAliases from its pod template`,
     );
   const rest = test ? inTest : source ? await withSourceBlocked(context, set, others, source) : others;

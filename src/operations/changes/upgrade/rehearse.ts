@@ -4,7 +4,7 @@
 import { NAMESPACES, SECRETS, STATEFUL_SETS } from '../../../client/resources.ts';
 import { backup } from '../../backup/backup.ts';
 import { Execution } from '../../backup/restore/execution.ts';
-import { LOG_NOT_REPLAYED, type Plan, planOf, requestOf } from '../../backup/restore/plan.ts';
+import { type Plan, planOf, requestOf } from '../../backup/restore/plan.ts';
 import type { RestoreResult } from '../../backup/restore/result.ts';
 import type { DatabaseRun, Run as Restore } from '../../backup/restore/run.ts';
 import { restoredMember } from '../../backup/restore/start.ts';
@@ -61,10 +61,7 @@ async function finalizeCopy({ context, target }: Restore, image: string, series:
 
 /** Plans a restore test of the backup that this change has taken. */
 export async function planTest(run: Run, options: Safeguards): Promise<Plan> {
-  const warn = (text: string): void => {
-    if (text !== LOG_NOT_REPLAYED) run.context.warn(text);
-  };
-  const context = { ...run.context, report: asDetail(run.context), warn };
+  const context = { ...run.context, report: asDetail(run.context) };
   const { store, keyFile, moverImage, pendingTimeoutMs } = options;
   const address = run.journal.state.backup!;
   const saved = typeof store === 'object' ? { store, name: address.replace(/.*[/:\\]/, '') } : address;

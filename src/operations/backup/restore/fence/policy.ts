@@ -74,7 +74,7 @@ export async function withSourceBlocked(
   const existing = (list?.items ?? []).filter((each) => each.metadata.name !== PREFIX + name && limitsCopy(each));
   const saved = objects.filter((each) => each.kind === 'NetworkPolicy' && limitsCopy(each));
   if (existing.length + saved.length === 0) {
-    context.warn(
+    context.note(
       `NetworkPolicy ${PREFIX}${name} blocks the copy's connections to its source, and to private addresses outside the cluster. A cluster that does not enforce it lets the copy reach its source by IP address`,
     );
     return [egressPolicy(PREFIX + name, set.spec.selector, narrowed({}, source)), ...objects];
@@ -83,6 +83,7 @@ export async function withSourceBlocked(
   const doubtful = [...existing, ...saved.filter(({ spec }) => spec.egress?.some(leavesNamespace))];
   if (doubtful.length > 0)
     context.warn(
+      'next-step',
       `the copy can reach its source by IP address if NetworkPolicy ${listed(namesOf(doubtful))} allows that`,
     );
   return objects.map((each) =>
