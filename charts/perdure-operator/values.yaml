@@ -5,9 +5,13 @@ image:
   tag: ""
 imagePullSecrets: []
 
-# The namespaces in which the operator may change workloads and run commands, and which its webhooks see.
+# The operator may change workloads and run commands only in the namespaces that it serves. See SECURITY.md.
+# By default, those are the ones that `perdure protect` has added. With a list here, it serves exactly that list.
 namespaces: []
-# If `namespaces` is empty, the operator serves all namespaces but these. See SECURITY.md.
+# Serve all namespaces, which makes the operator a cluster administrator in effect.
+# Unset, this is false, except in an upgrade of an operator that serves all now.
+allNamespaces: null
+# These are never served, unless they are in `namespaces`.
 excludedNamespaces: [kube-system, kube-public, kube-node-lease]
 
 # Install and upgrade the CustomResourceDefinitions. They outlive the release.
@@ -23,7 +27,7 @@ webhook:
 growth:
   # Accept a larger size in a manifest. Lets the operator patch claims, write ConfigMaps, and delete and create StatefulSets.
   manifests: false
-  # Expand volumes that fill up. Lets the operator patch claims and read ConfigMaps. Without `namespaces`, it can also reach every kubelet through nodes/proxy.
+  # Expand volumes that fill up. Lets the operator patch claims and read ConfigMaps. With `allNamespaces`, it can also reach every kubelet through nodes/proxy.
   automatic: false
 
 # For DataPolicies that set scaleUp.join. See docs/scale-up.md.

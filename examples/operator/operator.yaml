@@ -49,7 +49,7 @@ metadata: { name: perdure-operator }
 subjects: [{ kind: ServiceAccount, name: perdure-operator, namespace: perdure }]
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: perdure-operator }
 ---
-# Everything that changes a workload or runs a command. To limit access, bind it with RoleBindings in the namespaces of your databases instead.
+# Everything that changes a workload or runs a command. `perdure protect` binds it in the namespace of a database.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata: { name: perdure-ask-members }
@@ -67,6 +67,16 @@ rules:
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     verbs: [get]
+  # Before a restart: edited settings, a running change, and whether the pod may be evicted and created again.
+  - apiGroups: [""]
+    resources: [configmaps]
+    verbs: [get]
+  - apiGroups: [""]
+    resources: [resourcequotas]
+    verbs: [list]
+  - apiGroups: [policy]
+    resources: [poddisruptionbudgets]
+    verbs: [list]
   # The Jobs of BackupSchedules.
   - apiGroups: [batch]
     resources: [jobs]
@@ -86,12 +96,6 @@ rules:
   - apiGroups: [""]
     resources: [services]
     verbs: [get, list, create, update, delete]
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: ClusterRoleBinding
-metadata: { name: perdure-ask-members }
-subjects: [{ kind: ServiceAccount, name: perdure-operator, namespace: perdure }]
-roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: perdure-ask-members }
 ---
 # Aggregated into the default roles view, edit and admin.
 apiVersion: rbac.authorization.k8s.io/v1
@@ -221,6 +225,8 @@ webhooks:
       - { apiGroups: [""], apiVersions: [v1], resources: [pods/eviction], operations: [CREATE], scope: Namespaced }
       - { apiGroups: [apps], apiVersions: [v1], resources: [statefulsets, statefulsets/scale], operations: [UPDATE], scope: Namespaced }
     matchConditions:
+      - name: in-a-served-namespace
+        expression: request.name == 'perdure-operator-probe-0' || authorizer.serviceAccount('perdure', 'perdure-operator').group('apps').resource('statefulsets').namespace(request.namespace).check('patch').allowed()
       - name: not-by-a-node
         expression: "!request.userInfo.username.startsWith('system:node:')"
       - name: named-like-a-member
@@ -245,6 +251,9 @@ webhooks:
       matchExpressions: [{ key: kubernetes.io/metadata.name, operator: NotIn, values: [kube-system, kube-public, kube-node-lease] }]
     rules:
       - { apiGroups: [apps], apiVersions: [v1], resources: [statefulsets, deployments], operations: [CREATE], scope: Namespaced }
+    matchConditions:
+      - name: in-a-served-namespace
+        expression: authorizer.serviceAccount('perdure', 'perdure-operator').group('apps').resource('statefulsets').namespace(request.namespace).check('patch').allowed()
 ---
 # Keeps the partition of a StatefulSet with a DataPolicy when a chart sets its own, and marks a pending rollout in the status.
 apiVersion: admissionregistration.k8s.io/v1
@@ -263,6 +272,8 @@ webhooks:
     rules:
       - { apiGroups: [apps], apiVersions: [v1], resources: [statefulsets, statefulsets/status], operations: [UPDATE], scope: Namespaced }
     matchConditions:
+      - name: in-a-served-namespace
+        expression: authorizer.serviceAccount('perdure', 'perdure-operator').group('apps').resource('statefulsets').namespace(request.namespace).check('patch').allowed()
       - name: partition-is-managed
         expression: has(oldObject.metadata.annotations) && 'perdure.dev/partition' in oldObject.metadata.annotations
 ---
@@ -282,10 +293,11 @@ spec:
       expression: request.userInfo.username == 'system:serviceaccount:perdure:perdure-operator'
   validations:
     - reason: Forbidden
-      message: the operator may not change the rules, selectors or address of its webhooks
+      message: the operator may not change the rules, selectors, conditions or address of its webhooks
       expression: >-
         object.webhooks.all(w, oldObject.webhooks.exists(o,
         w.rules == o.rules && w.?namespaceSelector == o.?namespaceSelector && w.?objectSelector == o.?objectSelector
+        && o.?matchConditions.orValue([]).all(c, c.name == 'has-a-data-policy' || w.?matchConditions.orValue([]).exists(d, d.expression == c.expression))
         && w.clientConfig.?service.?namespace == o.clientConfig.?service.?namespace
         && w.clientConfig.?service.?name == o.clientConfig.?service.?name
         && w.clientConfig.?url.orValue('//').split('/')[2] == o.clientConfig.?url.orValue('//').split('/')[2]))

@@ -51,6 +51,7 @@ async function accessFor(request: JobRequest, { onProgress }: OperationContext):
   if (expires(access))
     onProgress?.({
       kind: 'warning',
+      category: 'next-step',
       message: `the Job gets this command's temporary credentials for the store, and fails if they expire. ${TO_BORROW}`,
     });
   return access;

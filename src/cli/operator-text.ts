@@ -7,12 +7,17 @@ const INSTALLERS = { perdure: 'perdure operator install', helm: 'Helm', manifest
 export const bullets = (heading: string, items: readonly Pick<Reason, 'message'>[]): readonly string[] =>
   items.length === 0 ? [] : [heading, ...items.map(({ message }) => `  - ${message}`)];
 
+function servedText({ namespaces, excludedNamespaces, addsNamespaces }: OperatorStatus): string {
+  if (namespaces === undefined)
+    return `all namespaces${excludedNamespaces ? ` but ${excludedNamespaces.join(', ')}` : ''}`;
+  return `${namespaces.join(', ') || 'no namespace yet'}${addsNamespaces ? '; "perdure protect" adds one' : ''}`;
+}
+
 export function statusLines(status: OperatorStatus): readonly string[] {
   const { ready, installedBy, namespace, version, source, image, replicas, leader, webhook, problems } = status;
   if (installedBy === 'none') return ['The operator is not installed.'];
   if (installedBy === 'built-in') return ['This cluster is a Perdure, which has the controllers built in.'];
   const isLoaded = source?.baseImage !== undefined && source.push === undefined;
-  const excluded = status.excludedNamespaces?.join(', ');
   const facts = {
     namespace,
     installer: INSTALLERS[installedBy],
@@ -21,7 +26,7 @@ export function statusLines(status: OperatorStatus): readonly string[] {
     replicas: `${replicas?.ready} of ${replicas?.wanted} Ready`,
     leader: leader ?? 'none',
     webhook,
-    serves: status.namespaces?.join(', ') ?? `all namespaces${excluded ? ` but ${excluded}` : ''}`,
+    serves: servedText(status),
   };
   return [
     `The operator is ${ready ? '' : 'not '}ready.`,

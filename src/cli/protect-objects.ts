@@ -1,6 +1,7 @@
 // Summarizes the objects that `protect` creates.
 import type { ScheduleSpec } from '../operations/base/backup-schedule.ts';
 import { counted, listed } from '../operations/base/text.ts';
+import { isAccessBinding } from '../operations/operator/install/access.ts';
 import type { KubeObject } from '../schema/object.ts';
 
 const ACCESS_KINDS = ['ServiceAccount', 'Role', 'RoleBinding', 'ClusterRole', 'ClusterRoleBinding'];
@@ -30,23 +31,27 @@ function scheduleLines(spec: ScheduleSpec): readonly string[] {
   ];
 }
 
-function linesOf({ kind, metadata, spec }: KubeObject, namespace: string): readonly string[] {
+function linesOf(object: KubeObject, namespace: string): readonly string[] {
+  const { kind, metadata, spec } = object;
   const place = (metadata.namespace ?? namespace) === namespace ? '' : ` in namespace ${metadata.namespace}`;
   const title = `${kind} ${metadata.name}${place}`;
   if (kind === 'BackupSchedule') return [title, ...scheduleLines(spec).map((line) => `  ${line}`)];
   if (kind === 'PersistentVolumeClaim') return [`${title} (${spec.resources.requests.storage})`];
+  if (isAccessBinding(object))
+    return [`${title}, which lets the operator change workloads and run commands in namespace ${namespace}`];
   if (kind === 'StorageClass') return [`${title}, so that tests leave no volume behind`];
   return [kind === 'Namespace' ? `${title}, for restore tests` : title];
 }
 
 /** One line for each object, except that the RBAC objects share one, and a schedule's settings follow it. */
 export function objectLines(objects: readonly KubeObject[], namespace: string): readonly string[] {
+  const isForJobs = (each: KubeObject): boolean => ACCESS_KINDS.includes(each.kind ?? '') && !isAccessBinding(each);
   const access = ACCESS_KINDS.flatMap((kind) => {
-    const { length } = objects.filter((each) => each.kind === kind);
+    const { length } = objects.filter((each) => isForJobs(each) && each.kind === kind);
     return length === 0 ? [] : counted(length, kind);
   });
   return [
-    ...objects.filter(({ kind = '' }) => !ACCESS_KINDS.includes(kind)).flatMap((each) => linesOf(each, namespace)),
+    ...objects.filter((each) => !isForJobs(each)).flatMap((each) => linesOf(each, namespace)),
     ...(access.length === 0 ? [] : [`${listed(access, ACCESS_KINDS.length)} for the backup Jobs`]),
   ].map((line) => `  ${line}`);
 }

@@ -1,9 +1,11 @@
 // The pods are simulated, so no webhook ever answers. tests/cluster/adoption.test.ts installs an operator that runs.
 
-import { afterEach, expect, it, vi } from 'vitest';
-import { CLUSTER_ROLES, DEPLOYMENTS, NODES, STATEFUL_SETS } from '../../src/client/resources.ts';
+import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
+import { CLUSTER_ROLES, DEPLOYMENTS, NODES, ROLE_BINDINGS, STATEFUL_SETS } from '../../src/client/resources.ts';
 import { installOperator, operatorStatus, uninstallOperator, upgradeOperator } from '../../src/operations/index.ts';
-import { listOwned } from '../../src/operations/operator/install/owned.ts';
+import { clusterBinding } from '../../src/operations/operator/install/access.ts';
+import { listOwned, owned } from '../../src/operations/operator/install/owned.ts';
+import * as status from '../../src/operations/operator/install/status.ts';
 import { observe } from '../../src/operations/why/observe.ts';
 import { DataWorld } from '../rig/simulated/data-world.ts';
 
@@ -30,22 +32,42 @@ const installUnready = (more = {}) => expect(install(more)).rejects.toThrow('wai
 
 it('does not call an operator ready whose pods are Ready, but which does not lead or answer', async () => {
   db = await DataWorld.start();
-  await installUnready();
+  await installUnready({ values: { namespaces: ['default'] } });
   const { ready, replicas, webhook, problems } = await db.settle(operatorStatus(contextOf()));
   expect([ready, replicas, webhook]).toEqual([false, { ready: 2, wanted: 2 }, 'silent']);
   expect(problems.map(({ reason }) => reason)).toContain('OperatorHasNoLeader');
   expect(problems.map(({ reason }) => reason)).not.toContain('OperatorLacksPermission');
-  await db.settle(db.world.client.delete({ ...CLUSTER_ROLES, resource: 'clusterrolebindings' }, 'perdure-ask-members'));
-  expect((await db.settle(operatorStatus(contextOf()))).problems.map(({ params }) => params?.denied)).toContainEqual([
-    'patch statefulsets',
-    'create pods/exec',
-    'create jobs',
-  ]);
+  await db.settle(db.world.client.delete({ ...ROLE_BINDINGS, namespace: 'default' }, 'perdure-ask-members'));
+  expect((await db.settle(operatorStatus(contextOf()))).problems.map(({ params }) => params?.denied)).toContainEqual(
+    ['patch statefulsets', 'create pods/exec', 'create jobs'].map((each) => `${each} in namespace default`),
+  );
+});
+
+it('serves no namespace by default, and keeps an earlier installation working until and after it is narrowed', async () => {
+  db = await DataWorld.start();
+  await installUnready();
+  const served = async () => (await db.settle(operatorStatus(contextOf()))).namespaces;
+  expect(await served()).toEqual([]);
+  // As an earlier release left it.
+  await db.apply(owned(clusterBinding('perdure')));
+  const statusOf = status.statusOf;
+  vi.spyOn(status, 'statusOf').mockImplementation(async (...args) => ({ ...(await statusOf(...args)), problems: [] }));
+  onTestFinished(() => void vi.restoreAllMocks());
+  const upgrade = async (values: object) => {
+    const warnings: string[] = [];
+    const onProgress = ({ kind, message }) => kind === 'warning' && warnings.push(message);
+    const { namespaces } = await db.settle(upgradeOperator({ ...REQUEST, values }, { ...contextOf(), onProgress }));
+    expect(await served()).toEqual(namespaces);
+    return { namespaces, warnings };
+  };
+  expect(await upgrade({})).toEqual({ warnings: [expect.stringContaining('--set allNamespaces=false')] });
+  expect(await upgrade({ allNamespaces: false })).toEqual({ namespaces: ['default'], warnings: [] });
+  expect(await upgrade({ allNamespaces: null })).toEqual({ namespaces: ['default'], warnings: [] });
 });
 
 it('keeps earlier values in an upgrade, and refuses a downgrade or a misspelt value', async () => {
   db = await DataWorld.start();
-  await installUnready({ values: { replicas: 1 } });
+  await installUnready({ values: { replicas: 1, allNamespaces: true } });
   const upgrade = (more: object) => db.settle(upgradeOperator({ ...REQUEST, ...more }, contextOf()));
   await expect(upgrade({ version: '0.2.0' })).rejects.toThrow('--allow-downgrade');
   await expect(upgrade({ values: { replica: 3 } })).rejects.toThrow('there is no value replica');

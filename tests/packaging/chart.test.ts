@@ -39,7 +39,9 @@ it('grants the same permissions and reviews the same requests as the manifests',
   const templates = ['rights', 'webhook'].map((name) => read(`${CHART}/templates/${name}.yaml`)).join('---\n');
   const rules = (all: readonly KubeObject[]) =>
     all.flatMap(({ rules: own, webhooks = [] }) => own ?? webhooks.map((hook) => [hook.rules, hook.matchConditions]));
-  expect(rules(objects(templates.replace(/\{\{.*?\}\}/g, '')))).toEqual(rules(manifests));
+  expect(
+    rules(objects(templates.replaceAll('{{ $.Release.Namespace }}', 'perdure').replace(/\{\{.*?\}\}/g, ''))),
+  ).toEqual(rules(manifests));
 });
 
 const installed = (values: object): readonly KubeObject[] => {
@@ -98,8 +100,15 @@ describe.skipIf(helm === undefined)('rendered by Helm', () => {
     const peers = [{ ipBlock: { cidr: '192.0.2.0/24' } }];
     const networkPolicy = { enabled: true, webhookFrom: peers, egressTo: peers };
     const flags = ['webhookFrom', 'egressTo'].map((key) => `networkPolicy.${key}[0].ipBlock.cidr=192.0.2.0/24`);
-    const more = 'networkPolicy.enabled=true,metrics=true,excludedNamespaces={a},definitions=false,priorityClassName=';
-    const values = { networkPolicy, metrics: true, excludedNamespaces: ['a'], priorityClassName: '' };
+    const more =
+      'networkPolicy.enabled=true,metrics=true,excludedNamespaces={a},definitions=false,priorityClassName=,allNamespaces=true';
+    const values = {
+      networkPolicy,
+      metrics: true,
+      excludedNamespaces: ['a'],
+      allNamespaces: true,
+      priorityClassName: '',
+    };
     expect(byName(installed(values))).toEqual(byName(rendered(...flags, more)));
   });
 
@@ -116,24 +125,23 @@ describe.skipIf(helm === undefined)('rendered by Helm', () => {
     expect(() => rendered(...flags)).toThrow('need metrics=true');
   });
 
-  it('may query members only in the namespaces that are named', () => {
-    const bindings = rendered('namespaces={orders,no}').filter(
-      ({ roleRef }) => roleRef?.name === 'perdure-ask-members',
-    );
-    expect(bindings.map(({ kind, metadata }) => `${kind} ${metadata.namespace}`)).toEqual([
-      'RoleBinding orders',
-      'RoleBinding no',
-    ]);
+  it.each([
+    ['metrics=false', []],
+    ['allNamespaces=true', ['ClusterRoleBinding undefined']],
+    ['allNamespaces=true,namespaces={orders,no}', ['RoleBinding orders', 'RoleBinding no']],
+  ])('with %s, may change workloads and run commands through %j', (values, expected) => {
+    const bindings = rendered(values).filter(({ roleRef }) => roleRef?.name === 'perdure-ask-members');
+    expect(bindings.map(({ kind, metadata }) => `${kind} ${metadata.namespace}`)).toEqual(expected);
   });
 
   it('grants each kind of growth only its own permissions', () => {
     const [manifests, automatic] = ['manifests', 'automatic'].map((each) =>
-      JSON.stringify(rendered(`growth.${each}=true`)),
+      JSON.stringify(rendered(`growth.${each}=true`, 'allNamespaces=true')),
     );
     const found = (text: string) =>
       ['"/resize"', 'controllerrevisions', 'nodes/proxy'].filter((each) => text.includes(each));
     expect([found(manifests!), found(automatic!)]).toEqual([['"/resize"', 'controllerrevisions'], ['nodes/proxy']]);
-    expect(found(JSON.stringify(rendered('growth.automatic=true', 'namespaces={shop}')))).toEqual([]);
+    expect(found(JSON.stringify(rendered('growth.automatic=true')))).toEqual([]);
   });
 
   it('refuses a misspelt limit, and to guess an image', () => {

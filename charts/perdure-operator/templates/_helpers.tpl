@@ -15,6 +15,14 @@ securityContext: {{ toJson .Values.podSecurityContext }}
 {{- end }}
 {{- end }}
 
+{{- /* Not empty if the operator is bound in all namespaces. Unless the value is set, an installation stays as it is. */}}
+{{- define "perdure.servesAll" }}
+{{- if .Values.namespaces }}
+{{- else if kindIs "bool" .Values.allNamespaces }}{{ if .Values.allNamespaces }}true{{ end }}
+{{- else if and .Release.IsUpgrade (lookup "rbac.authorization.k8s.io/v1" "ClusterRoleBinding" "" "perdure-ask-members") }}true
+{{- end }}
+{{- end }}
+
 {{- define "perdure.image" -}}
 {{- $repository := required "set image.repository to where you pushed the image (docs/operator.md)" .Values.image.repository -}}
 {{ printf "%s:%s" $repository (.Values.image.tag | default .Chart.AppVersion) | quote }}

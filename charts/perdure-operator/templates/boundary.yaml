@@ -14,10 +14,11 @@ spec:
       expression: request.userInfo.username == 'system:serviceaccount:{{ .Release.Namespace }}:perdure-operator'
   validations:
     - reason: Forbidden
-      message: the operator may not change the rules, selectors or address of its webhooks
+      message: the operator may not change the rules, selectors, conditions or address of its webhooks
       expression: >-
         object.webhooks.all(w, oldObject.webhooks.exists(o,
         w.rules == o.rules && w.?namespaceSelector == o.?namespaceSelector && w.?objectSelector == o.?objectSelector
+        && o.?matchConditions.orValue([]).all(c, c.name == 'has-a-data-policy' || w.?matchConditions.orValue([]).exists(d, d.expression == c.expression))
         && w.clientConfig.?service.?namespace == o.clientConfig.?service.?namespace
         && w.clientConfig.?service.?name == o.clientConfig.?service.?name
         && w.clientConfig.?url.orValue('//').split('/')[2] == o.clientConfig.?url.orValue('//').split('/')[2]))

@@ -12,15 +12,14 @@
     rules:
       - { apiGroups: [apps], apiVersions: [v1], resources: [statefulsets], operations: [UPDATE], scope: Namespaced }
     matchConditions:
+      - name: in-a-served-namespace
+        expression: authorizer.serviceAccount('{{ $.Release.Namespace }}', 'perdure-operator').group('apps').resource('statefulsets').namespace(request.namespace).check('patch').allowed()
       - name: opted-in
         expression: has(object.metadata.annotations) && 'perdure.dev/resize' in object.metadata.annotations
 {{- end }}
 {{- end }}
+{{- define "perdure.growthRules" }}
 {{- if or (.Values.growth).manifests (.Values.growth).automatic }}
-apiVersion: rbac.authorization.k8s.io/v1
-kind: ClusterRole
-metadata: { name: perdure-grow-volumes }
-rules:
   - { apiGroups: [""], resources: [persistentvolumeclaims], verbs: [list, patch] }
   # The journals of changes and restores, during which nothing grows.
   - { apiGroups: [""], resources: [configmaps], verbs: [get] }
@@ -30,15 +29,9 @@ rules:
   - { apiGroups: [apps], resources: [statefulsets], verbs: [create, delete] }
   - { apiGroups: [apps], resources: [controllerrevisions], verbs: [list] }
   {{- end }}
-{{- range .Values.namespaces | default (list "") }}
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: {{ if not . }}Cluster{{ end }}RoleBinding
-metadata: { name: perdure-grow-volumes{{ with . }}, namespace: {{ quote . }}{{ end }} }
-subjects: [{ kind: ServiceAccount, name: perdure-operator, namespace: {{ quote $.Release.Namespace }} }]
-roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: perdure-grow-volumes }
 {{- end }}
----
+{{- end }}
+{{- if or (.Values.growth).manifests (.Values.growth).automatic }}
 # The list of the StatefulSets that are being recreated.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
@@ -53,7 +46,7 @@ metadata: { name: perdure-recreating, namespace: {{ quote $.Release.Namespace }}
 subjects: [{ kind: ServiceAccount, name: perdure-operator, namespace: {{ quote $.Release.Namespace }} }]
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: perdure-recreating }
 {{- end }}
-{{- if and (.Values.growth).automatic (not .Values.namespaces) }}
+{{- if and (.Values.growth).automatic (include "perdure.servesAll" .) }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole

@@ -17,3 +17,25 @@
 {{- end }}
 {{- end }}
 {{- end }}
+{{- /* Refuses an upgrade that would remove the only binding through which a policy or schedule works. */}}
+{{- if and .Release.IsUpgrade (not (include "perdure.servesAll" .)) }}
+{{- $rbac := "rbac.authorization.k8s.io/v1" }}
+{{- range $kind := list "DataPolicy" "BackupSchedule" }}
+{{- if $.Capabilities.APIVersions.Has (print "perdure.dev/v1alpha1/" $kind) }}
+{{- range (lookup "perdure.dev/v1alpha1" $kind "" "").items }}
+{{- $namespace := .metadata.namespace }}
+{{- $served := and (not (has $namespace $.Values.excludedNamespaces)) (lookup $rbac "ClusterRoleBinding" "" "perdure-ask-members") }}
+{{- $stays := has $namespace $.Values.namespaces }}
+{{- range (lookup $rbac "RoleBinding" $namespace "").items }}
+{{- if eq .roleRef.name "perdure-ask-members" }}
+{{- $served = true }}
+{{- if and (not $.Values.namespaces) (ne .metadata.name "perdure-ask-members") }}{{ $stays = true }}{{ end }}
+{{- end }}
+{{- end }}
+{{- if and $served (not $stays) }}
+{{- fail (printf "a %s in %s would stop working. Add the namespace to the value namespaces. Without that value, first run: kubectl -n %s create rolebinding perdure-operator-access --clusterrole perdure-ask-members --serviceaccount %s:perdure-operator" $kind $namespace $namespace $.Release.Namespace) }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}

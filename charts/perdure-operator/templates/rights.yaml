@@ -89,6 +89,8 @@ rules:
   - apiGroups: [""]
     resources: [services]
     verbs: [get, list, create, update, delete]
+{{- include "perdure.growthRules" . }}
+{{- include "perdure.scaleUpRules" . }}
 {{- range .Values.namespaces }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -96,7 +98,8 @@ kind: RoleBinding
 metadata: { name: perdure-ask-members, namespace: {{ quote . }} }
 subjects: [{ kind: ServiceAccount, name: perdure-operator, namespace: {{ quote $.Release.Namespace }} }]
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: perdure-ask-members }
-{{- else }}
+{{- end }}
+{{- if include "perdure.servesAll" . }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

@@ -1,21 +1,11 @@
+{{- define "perdure.scaleUpRules" }}
 {{- if or (.Values.scaleUp).claims (.Values.scaleUp).settings }}
-apiVersion: rbac.authorization.k8s.io/v1
-kind: ClusterRole
-metadata: { name: perdure-scale-up }
-rules:
   - { apiGroups: [""], resources: [configmaps], verbs: [get, create, patch] }
   {{- if (.Values.scaleUp).claims }}
   # To keep a claim under another name, with a journal and a record.
   - { apiGroups: [""], resources: [persistentvolumeclaims], verbs: [list, create, patch, delete] }
   - { apiGroups: [""], resources: [configmaps], verbs: [list, update, delete] }
   {{- end }}
-{{- range .Values.namespaces | default (list "") }}
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: {{ if not . }}Cluster{{ end }}RoleBinding
-metadata: { name: perdure-scale-up{{ with . }}, namespace: {{ quote . }}{{ end }} }
-subjects: [{ kind: ServiceAccount, name: perdure-operator, namespace: {{ quote $.Release.Namespace }} }]
-roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: perdure-scale-up }
 {{- end }}
 {{- end }}
 {{- if (.Values.scaleUp).claims }}

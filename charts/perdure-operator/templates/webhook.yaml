@@ -26,6 +26,8 @@ webhooks:
       - { apiGroups: [""], apiVersions: [v1], resources: [pods/eviction], operations: [CREATE], scope: Namespaced }
       - { apiGroups: [apps], apiVersions: [v1], resources: [statefulsets, statefulsets/scale], operations: [UPDATE], scope: Namespaced }
     matchConditions:
+      - name: in-a-served-namespace
+        expression: request.name == 'perdure-operator-probe-0' || authorizer.serviceAccount('{{ $.Release.Namespace }}', 'perdure-operator').group('apps').resource('statefulsets').namespace(request.namespace).check('patch').allowed()
       - name: not-by-a-node
         expression: "!request.userInfo.username.startsWith('system:node:')"
       - name: named-like-a-member
@@ -49,6 +51,9 @@ webhooks:
     {{- include "perdure.scope" . }}
     rules:
       - { apiGroups: [apps], apiVersions: [v1], resources: [statefulsets, deployments], operations: [CREATE], scope: Namespaced }
+    matchConditions:
+      - name: in-a-served-namespace
+        expression: authorizer.serviceAccount('{{ $.Release.Namespace }}', 'perdure-operator').group('apps').resource('statefulsets').namespace(request.namespace).check('patch').allowed()
 ---
 # Keeps the partition of a StatefulSet with a DataPolicy when a chart sets its own, and marks a pending rollout in the status.
 apiVersion: admissionregistration.k8s.io/v1
@@ -66,6 +71,8 @@ webhooks:
     rules:
       - { apiGroups: [apps], apiVersions: [v1], resources: [statefulsets, statefulsets/status], operations: [UPDATE], scope: Namespaced }
     matchConditions:
+      - name: in-a-served-namespace
+        expression: authorizer.serviceAccount('{{ $.Release.Namespace }}', 'perdure-operator').group('apps').resource('statefulsets').namespace(request.namespace).check('patch').allowed()
       - name: partition-is-managed
         expression: has(oldObject.metadata.annotations) && 'perdure.dev/partition' in oldObject.metadata.annotations
 {{- include "perdure.growthWebhook" . }}

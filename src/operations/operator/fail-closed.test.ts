@@ -7,6 +7,7 @@ import { PODS, SERVICE_ACCOUNTS } from '../../client/resources.ts';
 import { startCluster } from '../../testing/index.ts';
 import { VALIDATING } from './configuration.ts';
 import { withFailClosed } from './fail-closed.ts';
+import { accessBinding } from './install/access.ts';
 
 const MANIFESTS = readFileSync(new URL('../../../examples/operator/operator.yaml', import.meta.url), 'utf8');
 const MEMBERS = { ...PODS, namespace: 'default' };
@@ -39,10 +40,10 @@ it.each([
   const cluster = await startCluster({ listen: true });
   onTestFinished(() => cluster.stop());
   await cluster.apply(OBJECTS);
+  const manifests = parseAllDocuments(MANIFESTS).map((each) => each.toJS());
+  await cluster.apply([...manifests.filter(({ kind }) => kind === 'ClusterRole'), accessBinding('perdure', 'default')]);
   await cluster.waitFor(MEMBERS, 'db-0', () => true);
-  const configuration = parseAllDocuments(MANIFESTS)
-    .map((each) => each.toJS())
-    .find(({ kind }) => kind === 'ValidatingWebhookConfiguration');
+  const configuration = manifests.find(({ kind }) => kind === 'ValidatingWebhookConfiguration');
   configuration.webhooks[0].failurePolicy = failurePolicy;
   await cluster.client.create(VALIDATING, {
     ...configuration,

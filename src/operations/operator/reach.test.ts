@@ -15,6 +15,7 @@ import { firstBackup } from '../protect/first-backup.ts';
 import { inspect } from '../why/index.ts';
 import { MUTATING, VALIDATING, WEBHOOK } from './configuration.ts';
 import { reviewedBy, withFailClosed } from './fail-closed.ts';
+import { accessBinding } from './install/access.ts';
 import { operatorObjects } from './install/objects.ts';
 import { resolveValues } from './install/values.ts';
 import { probeWebhook } from './probe.ts';
@@ -53,7 +54,7 @@ async function installed(values: object) {
 
 it.each([
   { namespaces: ['default'] },
-  {},
+  { allNamespaces: true },
 ])('can neither change kube-system nor widen its webhooks with %j', async (values) => {
   const { operator } = await installed(values);
   for (const write of [
@@ -71,6 +72,7 @@ it.each([
     await set('clientConfig/service/path', '/other');
     for (const [path, value] of Object.entries({
       namespaceSelector: {},
+      matchConditions: [],
       'rules/0/resources': ['configmaps'],
       'clientConfig/service/namespace': 'default',
       'clientConfig/service/name': 'other',
@@ -83,7 +85,7 @@ it.each([
   true,
   false,
 ])('is called only for sets with a policy, with failClosedWithPolicy %s', async (failClosedWithPolicy) => {
-  const { admin } = await installed({ webhook: { failClosedWithPolicy } });
+  const { admin } = await installed({ allNamespaces: true, webhook: { failClosedWithPolicy } });
   const configuration = await admin.get(VALIDATING, WEBHOOK);
   const pods = { ...PODS, namespace: 'default' };
   const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name: 'db-0' } };
@@ -112,6 +114,35 @@ it.each([
       expect(result.reason?.message ?? 'admitted').toContain(isCalled ? 'failed calling webhook' : 'admitted');
     expect((await probeWebhook(admin, 'default')).why).toContain('failed calling webhook');
   }
+});
+
+it('by default changes and reviews nothing in a namespace, until that is added', async () => {
+  const { cluster, admin, operator } = await installed({ webhook: { failurePolicy: 'Fail' } });
+  for (const kind of ['policy', 'profile']) await cluster.apply(example(`data-${kind}/definition.yaml`));
+  const sets = { ...STATEFUL_SETS, namespace: 'default' };
+  const scale = (client: typeof admin | HttpClient) =>
+    client.patch(sets, 'db', 'merge', { spec: { replicas: 2 } }, undefined, DRY_RUN);
+  await expect(scale(operator)).rejects.toMatchObject({ code: 403 });
+  await scale(admin);
+  expect((await probeWebhook(admin, 'default')).why).toContain('failed calling webhook');
+
+  const stop = new AbortController();
+  const running = runOperator({ client: operator, signal: stop.signal, namespace: 'home', webhookPort: 0 });
+  cleanups.push(
+    () => running,
+    () => stop.abort(),
+  );
+  const policies = { ...DATA_POLICIES, namespace: 'default' };
+  const policy = { apiVersion: 'perdure.dev/v1alpha1', kind: 'DataPolicy', metadata: { name: 'db' }, spec: {} };
+  await admin.create(policies, policy);
+  const reason = async () => (await admin.get(policies, 'db')).status?.reason;
+  await expect.poll(reason).toBe('NamespaceNotServed');
+
+  await cluster.apply([accessBinding('home', 'default')]);
+  // No request can reach this operator's webhook, so each call shows as an error.
+  await expect(scale(admin)).rejects.toThrow('failed calling webhook');
+  await admin.patch(policies, 'db', 'merge', { metadata: { annotations: { look: 'now' } } });
+  await expect.poll(reason).not.toBe('NamespaceNotServed');
 });
 
 it('says which policies it does not gate, or not yet', async () => {

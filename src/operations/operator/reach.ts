@@ -3,11 +3,18 @@ import { setKeysOf } from '../policy/policy-index.ts';
 import { progress } from '../policy/reasons.ts';
 import type { Reach } from '../policy/status.ts';
 import { reviewedBy } from './fail-closed.ts';
-import { scopeOf, serves } from './scope.ts';
+import { scopeOf, serves, without } from './scope.ts';
 
-/** Which policies the stored webhook configurations cover. `missing` names those that do not exist. */
-export function reachOf(validating: KubeObject | null, missing: readonly string[]): Reach {
-  const scope = scopeOf(validating);
+/**
+ * Which policies the stored webhook configurations cover. `missing` names those that do not exist, and `denied` the
+ * namespaces in which the operator has no permissions.
+ */
+export function reachOf(
+  validating: KubeObject | null,
+  missing: readonly string[],
+  denied: readonly string[] = [],
+): Reach {
+  const scope = without(scopeOf(validating), denied);
   const isReviewed = validating === null ? () => false : reviewedBy(validating);
   return (policy) => {
     const { namespace = '' } = policy.metadata;

@@ -13,6 +13,7 @@ import { DATA_POLICIES, type DataPolicy, IDLE_PARTITION, OVERRIDE_ANNOTATION } f
 import { refusalReason } from '../policy/refusal.ts';
 import { traitsOf } from '../policy/succession/traits.ts';
 import { MUTATING, VALIDATING, WEBHOOK } from './configuration.ts';
+import { accessBinding } from './install/access.ts';
 import { runOperator } from './run.ts';
 
 const EXAMPLES = join(import.meta.dirname, '..', '..', '..', 'examples');
@@ -27,6 +28,7 @@ beforeAll(async () => {
   cluster = await startCluster({ listen: true });
   for (const file of ['data-policy/definition.yaml', 'data-profile/definition.yaml', 'operator/operator.yaml'])
     await cluster.apply(example(file));
+  await cluster.apply([accessBinding('perdure', 'default')]);
 });
 afterAll(() => cluster.stop());
 

@@ -72,7 +72,7 @@ export async function runOperator(options: OperatorOptions): Promise<void> {
   // Prevent an unhandled rejection: the promise can reject before it is awaited.
   ended.catch(() => undefined);
   const onError = (key: string, error: unknown): void => {
-    onProgress?.({ kind: 'warning', message: `${key}: ${(error as Error).message}` });
+    onProgress?.({ kind: 'warning', category: 'unfinished', message: `${key}: ${(error as Error).message}` });
     if (isStatus(error, 'Unauthorized') && options.renewsCredentials !== true) fail(error);
   };
   const common = { client, clock, transport: memberTransport(client, clock), onError };

@@ -1,4 +1,4 @@
-// The namespaces that the operator serves. The webhooks' namespaceSelector is the only record of them.
+// The namespaces that the operator serves: those that its webhooks select, and in which it has its permissions.
 import type { KubeObject } from '../../schema/object.ts';
 
 const NAME_LABEL = 'kubernetes.io/metadata.name';
@@ -23,3 +23,8 @@ export function scopeOf(validating: KubeObject | null): Scope {
 
 export const serves = ({ namespaces, excludedNamespaces = [] }: Scope, namespace: string): boolean =>
   (namespaces?.includes(namespace) ?? true) && !excludedNamespaces.includes(namespace);
+
+export const without = (scope: Scope, namespaces: readonly string[]): Scope => ({
+  ...scope,
+  excludedNamespaces: [...(scope.excludedNamespaces ?? []), ...namespaces],
+});

@@ -5,6 +5,7 @@ import type { PodExec } from '../../client/exec.ts';
 import { Informer } from '../../client/informer.ts';
 import { InformerFactory } from '../../client/informer-factory.ts';
 import { hasPorts } from '../../client/port-forward.ts';
+import { BACKUP_SCHEDULES } from '../base/backup-schedule.ts';
 import type { DataPolicy } from '../base/data-policy.ts';
 import { claimKeeper } from '../custody/left-claims.ts';
 import { startGrowth } from '../growth/controller.ts';
@@ -22,10 +23,11 @@ import {
 } from './configuration.ts';
 import { withFailClosed } from './fail-closed.ts';
 import { limitHeapGrowth } from './heap.ts';
+import { ownAccess } from './own-access.ts';
 import { reachOf } from './reach.ts';
 import { resync } from './resync.ts';
 import { type Schedules, startSchedules } from './schedules.ts';
-import { scopeOf } from './scope.ts';
+import { scopeOf, without } from './scope.ts';
 
 const RESYNC_MS = 60_000;
 /** Up to this many policies, an exec for each query costs too little to justify a shell that stays in each member. */
@@ -87,8 +89,11 @@ function keepFailClosed(
 ) {
   const configurations = new Informer(client, clock, VALIDATING, ONLY_OURS);
   void configurations.start();
+  const cache = informers.informer<DataPolicy>(DATA_POLICIES);
+  const users = [cache, informers.informer(BACKUP_SCHEDULES)];
+  const deniedAmong = ownAccess(client, clock);
   const stop = resync({
-    ...{ clock, informers: [configurations, informers.informer(DATA_POLICIES)], everyMs: RESYNC_MS },
+    ...{ clock, informers: [configurations, ...users], everyMs: RESYNC_MS },
     onError: (error) => onError('webhook', error),
     async pass() {
       const missing = await missingConfigurations(client);
@@ -96,14 +101,15 @@ function keepFailClosed(
         if (missing.length > 0) policies.setReach(reachOf(null, missing));
         throw error;
       });
-      policies.setReach(reachOf(configuration, missing));
-      schedules.setScope(scopeOf(configuration));
       // If this watch stalls, `checkCaches` ends the term.
-      const cache = informers.informer<DataPolicy>(DATA_POLICIES);
       await cache.start();
-      const webhooks = withFailClosed(configuration, cache.list().flatMap(setKeysOf));
+      const sets = cache.list().flatMap(setKeysOf);
+      const denied = await deniedAmong(users.flatMap((each) => each.list().map(({ metadata }) => metadata.namespace!)));
+      policies.setReach(reachOf(configuration, missing, denied));
+      schedules.setScope(without(scopeOf(configuration), denied));
+      const webhooks = withFailClosed(configuration, sets);
       if (!deepEqual(webhooks, webhooksOf(configuration)))
-        policies.setReach(reachOf(await writeWebhooks(client, VALIDATING, configuration, webhooks), missing));
+        policies.setReach(reachOf(await writeWebhooks(client, VALIDATING, configuration, webhooks), missing, denied));
     },
   });
   return (): void => {

@@ -1,6 +1,7 @@
 // Everything a DataPolicy reports. The codes are part of the API: docs/reference/policy-reasons.md lists them.
 
 import type { ActionName } from '../base/data-policy.ts';
+import { TO_SERVE } from '../base/facts/operator.ts';
 import { type Reason, reason, reasons } from '../base/reason.ts';
 import type { ScaleUpActionName } from '../base/scale-up.ts';
 import { counted, listed } from '../base/text.ts';
@@ -174,7 +175,7 @@ export const progress = reasons({
   ProfilesDiffer: (p: { profiles: readonly string[] }) =>
     `the StatefulSets have different profiles (${listed(p.profiles)}). Give each database its own DataPolicy`,
   NamespaceNotServed: (p: { namespace: string }) =>
-    `the operator does not serve namespace ${p.namespace}, so this policy is not enforced. Change the operator's value namespaces or excludedNamespaces`,
+    `the operator does not serve namespace ${p.namespace}, so this policy is not enforced. ${TO_SERVE}`,
   WebhookMissing: (p: { configurations: readonly string[] }) =>
     `${listed(p.configurations)} not found. Run "perdure operator status"`,
   WebhookPending: (_: None) =>

@@ -16,6 +16,7 @@ import type { FirstBackup, Order } from './options.ts';
 import { gap } from './reasons.ts';
 
 const TIMEOUT_MS = 3_600_000;
+const SERVED_WITHIN_MS = 120_000;
 const TASK_NAMES = { backup: 'backup', log: 'shipping of the log', test: 'restore test' };
 /** The event with which a rootless `perdure up` reports that it may not use port 443. */
 const API_PORT_CLOSED = { namespace: 'default', kind: 'Service', name: 'kubernetes', reason: 'FailedToListen' };
@@ -29,6 +30,13 @@ export interface BackupOutcome {
 
 const whyUnserved = ({ status }: BackupSchedule): string | undefined =>
   status?.conditions?.find(({ reason }) => reason === 'NamespaceNotServed')?.message;
+
+/** Waits until the operator has noticed its new RoleBinding. */
+export const untilServed = (context: Context, { namespace }: Order, name: string): Promise<void> =>
+  waitUntil({ context, options: { timeoutMs: SERVED_WITHIN_MS } }, 'the operator serves the namespace', async () => {
+    const schedule = await context.client.get<BackupSchedule>({ ...BACKUP_SCHEDULES, namespace }, name);
+    return whyUnserved(schedule) ?? null;
+  });
 
 /** Describes the run that is still outstanding. Null once the status holds the final results. */
 function pendingWork({ metadata, spec, status }: BackupSchedule): string | null {

@@ -1,7 +1,7 @@
 // The workload's Namespace owns the cluster-scoped objects of `protect`, so Kubernetes deletes them with it. Otherwise
 // their permissions would pass to a later namespace of the same name. Printed manifests have no owner: its UID is
 // valid in one cluster only, and in any other the garbage collector would delete them at once.
-import { CLUSTER_ROLES, PERSISTENT_VOLUME_CLAIMS } from '../../client/resources.ts';
+import { CLUSTER_ROLE_BINDINGS, PERSISTENT_VOLUME_CLAIMS, ROLE_BINDINGS } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { StatusError } from '../../schema/status.ts';
 import type { Context } from '../base/context.ts';
@@ -12,8 +12,6 @@ import { isMarked } from './manifests.ts';
 import { readExisting, targetFor } from './read.ts';
 import { gap } from './reasons.ts';
 
-const CLUSTER_ROLE_BINDINGS = { ...CLUSTER_ROLES, resource: 'clusterrolebindings' };
-const ROLE_BINDINGS = { ...CLUSTER_ROLES, resource: 'rolebindings' };
 const COLLECTION_TIMEOUT_MS = 120_000;
 
 /** A StorageClass has no owner, because other namespaces share it. */

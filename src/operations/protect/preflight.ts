@@ -9,11 +9,13 @@ import { type Context, OperationError } from '../base/context.ts';
 import type { StatefulSet } from '../base/observed.ts';
 import { isMissing, unlessForbidden } from '../base/reads.ts';
 import type { Reason } from '../base/reason.ts';
+import { accessBinding } from '../operator/install/access.ts';
 import { readInstallation } from '../operator/install/installation.ts';
 import { type OperatorStatus, statusOf } from '../operator/install/status.ts';
 import { readCa } from '../schedules/store-entries.ts';
 import { podsIn } from '../workload/pods/claims.ts';
 import type { KeyPlan, ProtectOptions } from './options.ts';
+import { readExisting } from './read.ts';
 import { gap } from './reasons.ts';
 
 /** Why no operator would act on objects in this namespace. Null if an operator serves the namespace. */
@@ -27,27 +29,43 @@ function whyUnserved(status: OperatorStatus, namespace: string): string | null {
   if (status.excludedNamespaces?.includes(namespace))
     return `the operator does not serve namespace ${namespace}. Remove it from the operator's value excludedNamespaces`;
   const served = status.namespaces;
-  return served === undefined || served.includes(namespace)
+  return status.addsNamespaces || served === undefined || served.includes(namespace)
     ? null
     : `the operator does not serve namespace ${namespace}. Add it to the operator's value namespaces`;
 }
 
-/**
- * Checks that an operator serves the namespace, and returns any gaps in protection. In a dry run, a missing operator is
- * reported as a gap instead of an error.
- * @throws OperationError if no operator serves the namespace
- */
-export async function checkOperator(
+interface OperatorCheck {
+  readonly gaps: readonly Reason[];
+  /** The RoleBinding that lets the operator into the namespace, unless another binding does. */
+  readonly access: readonly KubeObject[];
+}
+
+async function accessFor(
   context: Context,
-  { namespace, dryRun }: ProtectOptions,
-): Promise<readonly Reason[]> {
+  { addsNamespaces, namespaces, namespace: home }: OperatorStatus,
+  { namespace, name }: ProtectOptions,
+): Promise<readonly KubeObject[]> {
+  if (!addsNamespaces || home === undefined) return [];
+  const own = accessBinding(home, namespace, name);
+  const isServedByAnother = namespaces?.includes(namespace) && (await readExisting(context, own)) === null;
+  return isServedByAnother ? [] : [own];
+}
+
+/**
+ * Checks that an operator serves the namespace, or can be let into it. In a dry run, a missing operator is reported as
+ * a gap instead of an error.
+ * @throws OperationError if no operator can serve the namespace
+ */
+export async function checkOperator(context: Context, options: ProtectOptions): Promise<OperatorCheck> {
   const status = await readInstallation(context.client)
     .then((installation) => statusOf(context, installation))
     .catch(unlessForbidden);
-  if (status === null) return [gap.NotChecked({ what: "the operator's status, which you may not read" })];
-  const why = whyUnserved(status, namespace);
-  if (why !== null && !dryRun) throw new OperationError(why);
-  return why === null ? [] : [gap.NoOperator({ why })];
+  if (status === null)
+    return { gaps: [gap.NotChecked({ what: "the operator's status, which you may not read" })], access: [] };
+  const why = whyUnserved(status, options.namespace);
+  if (why === null) return { gaps: [], access: await accessFor(context, status, options) };
+  if (!options.dryRun) throw new OperationError(why);
+  return { gaps: [gap.NoOperator({ why })], access: [] };
 }
 
 function checkKey(secret: KubeObject, { encryptionKey, test }: BackupSchedule['spec']): void {

@@ -13,12 +13,13 @@ import {
 import type { Reason } from '../base/reason.ts';
 import { check } from '../check/check.ts';
 import { accepting } from '../custody/risks.ts';
+import { isAccessBinding } from '../operator/install/access.ts';
 import { describeObject } from '../operator/install/owned.ts';
 import { backsUp } from '../workload/schedules.ts';
 import { whyBackupsFail } from './backup-method.ts';
 import { TEST_LABEL } from './backup-objects.ts';
 import { BLOCKING_BUDGET_CAUSES } from './drains.ts';
-import { firstBackup } from './first-backup.ts';
+import { firstBackup, untilServed } from './first-backup.ts';
 import { type Gates, readGates, withLaterHealth } from './gates.ts';
 import { annotate } from './identify.ts';
 import { fittedToQuota } from './job-room.ts';
@@ -49,7 +50,7 @@ interface Prepared {
 }
 
 async function makePlan(context: Context, options: ProtectOptions): Promise<Prepared> {
-  const ofOperator = await checkOperator(context, options);
+  const operator = await checkOperator(context, options);
   const facts = await readFacts(context, options);
   const { settings, gaps: ofLog, ...log } = await chooseLog(context, options, facts);
   const addsSchedule = options.store !== undefined && !facts.schedules.some((each) => backsUp(each, facts.set));
@@ -62,7 +63,10 @@ async function makePlan(context: Context, options: ProtectOptions): Promise<Prep
     unmarked.map((each) => (isNew(each) ? fittedToQuota(context, facts.set, each as BackupSchedule) : each)),
   );
   const classes = await twinClasses(context, facts, fitted.find(isSchedule) as BackupSchedule | undefined);
-  const wanted = [...(await loginRole(context, facts, policy)), ...classes, ...fitted].map(marked);
+  const own = [...(await loginRole(context, facts, policy)), ...classes, ...fitted].map(marked);
+  const needsOperator = plan.policy !== null || plan.schedule !== null;
+  // It has no mark, so that deleting the marked objects leaves the operator able to reset the partition.
+  const wanted = [...(needsOperator ? operator.access : []), ...own];
   await untilCollected(context, await readNamespace(context, options.namespace), wanted);
   const found = await Promise.all(wanted.map((object) => readExisting(context, object)));
   const leaving = wanted.find((_, index) => found[index]?.metadata.deletionTimestamp);
@@ -91,7 +95,8 @@ async function makePlan(context: Context, options: ProtectOptions): Promise<Prep
     throw new OperationError(`${ofMethod[0].message}\nTo set up the rest, omit --store`);
   const manifests = wanted.flatMap((object, index) => {
     const live = found[index];
-    return live ? (isMarked(live) ? manifestOf(object, live) : []) : object;
+    if (live === null || isAccessBinding(object)) return object;
+    return live && isMarked(live) ? manifestOf(object, live) : [];
   });
   const shown = settings.map(({ member, name, value, undoWith }) => ({ member, name, value, undoWith }));
   const whole = {
@@ -104,7 +109,7 @@ async function makePlan(context: Context, options: ProtectOptions): Promise<Prep
     keep: wanted
       .filter((each, index) => found[index] !== null && !wider[index] && !(plan.addsLog && each === schedule))
       .map(describeObject),
-    unprotected: [...ofOperator, ...ofMethod, ...ofJobs, ...ofLog, ...unprotected],
+    unprotected: [...operator.gaps, ...ofMethod, ...ofJobs, ...ofLog, ...unprotected],
   };
   return { plan: whole, settings: new LogSettings(context, facts.set, settings) };
 }
@@ -225,6 +230,7 @@ export async function protect(options: ProtectOptions, given: OperationContext):
   });
   try {
     for (const object of plan.create) created.push(await createOne(context, ownedBy(home, object), false));
+    if (plan.create.some(isAccessBinding) && plan.schedule !== null) await untilServed(context, options, plan.schedule);
     if (plan.policy !== null) gates = await readGates(context, options, plan.policy);
   } catch (error) {
     context.signal.throwIfAborted();

@@ -10,6 +10,7 @@ import {
   type Task,
   type TaskStatus,
 } from '../base/backup-schedule.ts';
+import { TO_SERVE } from '../base/facts/operator.ts';
 import { delayOf, specError, timeAfter, timesDue } from '../base/schedule-times.ts';
 import { counted } from '../base/text.ts';
 import { conditionsOf, type Verdict, verdictsOf } from './conditions.ts';
@@ -298,7 +299,7 @@ function obstacleOf({ schedule, isUnserved }: ScheduleSnapshot): Pick<Verdict, '
   if (isUnserved)
     return {
       reason: 'NamespaceNotServed',
-      message: `the operator does not serve namespace ${schedule.metadata.namespace}, so no backup runs. Change the operator's value namespaces or excludedNamespaces`,
+      message: `the operator does not serve namespace ${schedule.metadata.namespace}, so no backup runs. ${TO_SERVE}`,
     };
   const message = specError(schedule.spec);
   return message === null ? null : { reason: 'InvalidSpec', message };

@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { clusterBinding } from '../../../src/operations/operator/install/access.ts';
 import { type Cluster, type ClusterOptions, kubectl } from '../cluster.ts';
 import { Kube } from '../kubectl.ts';
 import { root } from '../paths.ts';
@@ -14,12 +15,13 @@ export async function startBareUpstream(binaries: string, { images }: ClusterOpt
   return { ...cluster, kube: new Kube(kubectl!, cluster.kubeconfig) };
 }
 
-/** The same with the operator, installed as its page says. */
+/** The same with the operator, installed as its page says, for all namespaces. */
 export async function startUpstream(binaries: string, options: ClusterOptions = {}): Promise<Upstream> {
   const cluster = await startBareUpstream(binaries, options);
   const kube = new Kube(kubectl!, cluster.kubeconfig, '');
   try {
     await kube.ok(['apply', ...MANIFESTS.flatMap((file) => ['-f', join(root, 'examples', file)])]);
+    await kube.apply(clusterBinding('perdure'));
     await kube.ok(['-n', 'perdure', 'rollout', 'status', 'deployment/perdure-operator', '--timeout=200s']);
     return cluster;
   } catch (error) {

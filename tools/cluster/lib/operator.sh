@@ -51,7 +51,7 @@ helm() { in_hub "$PROGRAMS/helm" --kubeconfig "$STATE/admin.conf" --namespace pe
 install_operator() { # [HELM ARGS]
   [ -e "$STATE/operator-values.yaml" ] || push_operator_image
   helm upgrade --install perdure "$CHECKOUT/charts/perdure-operator" --create-namespace --wait \
-    --values "$STATE/operator-values.yaml" "$@"
+    --values "$STATE/operator-values.yaml" --set allNamespaces=true "$@"
 }
 
 uninstall_operator() {

@@ -37,3 +37,5 @@ export function sharedNodeOf(replicas: readonly Pod[]): string | undefined {
     .map(({ spec }) => spec.nodeName);
   return others.length > 0 && others.every((each) => each === node) ? node : undefined;
 }
+
+export const TO_SERVE = 'Run "perdure protect" on the workload, or see docs/operator.md#namespaces';

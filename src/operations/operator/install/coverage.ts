@@ -7,8 +7,11 @@ import { OperationError } from '../../base/context.ts';
 import { DATA_POLICIES } from '../../base/data-policy.ts';
 import { nullIfMissing } from '../../base/reads.ts';
 import { listed } from '../../base/text.ts';
-import { WEBHOOK } from '../configuration.ts';
-import { type Scope, serves } from '../scope.ts';
+import { VALIDATING, WEBHOOK } from '../configuration.ts';
+import { scopeOf, serves } from '../scope.ts';
+import { accessBinding, readAccessBindings, servedScope } from './access.ts';
+import { isOwned } from './owned.ts';
+import { type OperatorValues, scopeFor, servesAll } from './values.ts';
 
 const NEEDED = [
   { verb: 'patch', group: 'apps', resource: 'statefulsets' },
@@ -37,19 +40,38 @@ export async function missingPermissions(
   return (await Promise.all(reviews)).flat();
 }
 
-/**
- * Checks a change to the namespaces that the operator serves.
- * @throws OperationError if the change drops a namespace that has a DataPolicy or BackupSchedule
- */
-export async function refuseNarrowing(client: Client, before: Scope, after: Scope): Promise<void> {
+/** The namespaces that have a DataPolicy or BackupSchedule. */
+export async function namespacesInUse(client: Client): Promise<readonly string[]> {
   const lists = [DATA_POLICIES, BACKUP_SCHEDULES].map((kind) => client.list<KubeObject>(kind).catch(nullIfMissing));
   const used = (await Promise.all(lists))
     .flatMap((list) => list?.items ?? [])
     .map(({ metadata }) => metadata.namespace!);
-  const lost = [...new Set(used)].filter((name) => serves(before, name) && !serves(after, name));
+  return [...new Set(used)].sort();
+}
+
+/**
+ * The bindings that keep the present policies and schedules working with these values.
+ * @throws OperationError if the values leave out a namespace that has one
+ */
+export async function bindingsToKeep(
+  client: Client,
+  home: string,
+  values: OperatorValues,
+): Promise<readonly KubeObject[]> {
+  const validating = await client.get<KubeObject>(VALIDATING, WEBHOOK).catch(nullIfMissing);
+  if (validating === null) return [];
+  const before = await servedScope(client, home, scopeOf(validating));
+  const after = scopeFor(values);
+  const working = (await namespacesInUse(client)).filter((name) => serves(before, name));
+  const lost = working.filter((name) => !serves(after, name));
   const fix = after.namespaces ? 'Add that to the value namespaces' : 'Remove that from the value excludedNamespaces';
   if (lost.length > 0)
     throw new OperationError(
       `the DataPolicies and BackupSchedules in ${listed(lost)} would stop working; nothing was changed. ${fix}, or delete them first`,
     );
+  if (after.namespaces !== undefined || servesAll(values)) return [];
+  const lasting = (await readAccessBindings(client, home)).filter((each) => !isOwned(each));
+  return working
+    .filter((name) => !lasting.some(({ metadata }) => metadata.namespace === name))
+    .map((name) => accessBinding(home, name));
 }

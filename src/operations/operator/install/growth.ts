@@ -3,8 +3,8 @@
 import type { KubeObject } from '../../../schema/object.ts';
 import { RECREATING } from '../../growth/settings.ts';
 import { WEBHOOK } from '../configuration.ts';
-import { binding, bindingsIn, role, rule, serviceAccount } from './rbac.ts';
-import type { OperatorValues } from './values.ts';
+import { binding, role, rule, serviceAccount } from './rbac.ts';
+import { type OperatorValues, servesAll } from './values.ts';
 
 export const RESIZE_WEBHOOK = {
   ...{ name: 'resize.perdure.dev', admissionReviewVersions: ['v1'], sideEffects: 'None' },
@@ -20,25 +20,36 @@ export const RESIZE_WEBHOOK = {
   ],
   matchConditions: [
     {
+      name: 'in-a-served-namespace',
+      expression:
+        "authorizer.serviceAccount('perdure', 'perdure-operator').group('apps').resource('statefulsets').namespace(request.namespace).check('patch').allowed()",
+    },
+    {
       name: 'opted-in',
       expression: "has(object.metadata.annotations) && 'perdure.dev/resize' in object.metadata.annotations",
     },
   ],
 };
 
-export function growthPermissions(namespace: string, { growth, namespaces }: OperatorValues): readonly KubeObject[] {
+/** What the operator needs in the namespaces that it serves. */
+export function growthRules({ growth }: OperatorValues): readonly object[] {
   if (!growth.manifests && !growth.automatic) return [];
-  const operator = serviceAccount(namespace, WEBHOOK);
   const toRecreate = [
     rule('', 'configmaps', 'create', 'update', 'patch', 'delete'),
     rule('apps', 'statefulsets', 'create', 'delete'),
     rule('apps', 'controllerrevisions', 'list'),
   ];
-  const grow = role('perdure-grow-volumes', [
+  return [
     rule('', 'persistentvolumeclaims', 'list', 'patch'),
     rule('', 'configmaps', 'get'),
     ...(growth.manifests ? toRecreate : []),
-  ]);
+  ];
+}
+
+export function growthPermissions(namespace: string, values: OperatorValues): readonly KubeObject[] {
+  const { growth } = values;
+  if (!growth.manifests && !growth.automatic) return [];
+  const operator = serviceAccount(namespace, WEBHOOK);
   const notes = role(
     RECREATING,
     [rule('', 'configmaps', 'create'), { ...rule('', 'configmaps', 'get', 'patch'), resourceNames: [RECREATING] }],
@@ -46,7 +57,8 @@ export function growthPermissions(namespace: string, { growth, namespaces }: Ope
   );
   const usage = role('perdure-volume-usage', [rule('', 'nodes/proxy', 'get')]);
   return [
-    ...[grow, ...bindingsIn(namespaces, grow, operator), notes, binding(notes, operator)],
-    ...(growth.automatic && namespaces.length === 0 ? [usage, binding(usage, operator)] : []),
+    notes,
+    binding(notes, operator),
+    ...(growth.automatic && servesAll(values) ? [usage, binding(usage, operator)] : []),
   ];
 }

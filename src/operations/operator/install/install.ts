@@ -4,15 +4,18 @@ import { targetOf } from '../../../client/target-of.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { SCHEDULE_LABEL } from '../../base/backup-schedule.ts';
 import { type Context, contextOf, failedTo, type OperationContext, OperationError } from '../../base/context.ts';
+import { TO_SERVE } from '../../base/facts/operator.ts';
 import { qualifiedBase } from '../../base/images.ts';
 import type { Condition } from '../../base/observed.ts';
 import { nullIfMissing } from '../../base/reads.ts';
+import { listed } from '../../base/text.ts';
 import { waitUntil } from '../../changes/wait.ts';
 import { CRDS } from '../../crds/index.ts';
 import { PACKAGE_REFERENCE } from '../../schedules/loaded-package.ts';
-import { VALIDATING, WEBHOOK } from '../configuration.ts';
-import { scopeOf } from '../scope.ts';
-import { refuseNarrowing } from './coverage.ts';
+import { WEBHOOK } from '../configuration.ts';
+import { type Scope, serves } from '../scope.ts';
+import { clusterBinding, isBoundEverywhere, servedScope } from './access.ts';
+import { bindingsToKeep, namespacesInUse } from './coverage.ts';
 import {
   helmReleaseOf,
   type ImageSource,
@@ -25,7 +28,7 @@ import { applyObject, deleteObject, describeObject, listOwned, owned } from './o
 import { packageObjects, readerOf } from './package-objects.ts';
 import { type InstallRequest, planInstallation } from './plan.ts';
 import { type OperatorStatus, statusOf } from './status.ts';
-import { resolveValues, scopeFor } from './values.ts';
+import { type OperatorValues, resolveValues, scopeFor, servesAll } from './values.ts';
 
 const TIMEOUT_MS = 5 * 60_000;
 /**
@@ -115,20 +118,38 @@ async function prune(context: Context, wanted: readonly KubeObject[]): Promise<v
       await deleteObject(context, object);
 }
 
+async function adviseOnScope(
+  context: Context,
+  record: InstallationRecord,
+  values: OperatorValues,
+  served: Scope,
+): Promise<void> {
+  if (servesAll(values) && record.values.allNamespaces !== true)
+    context.warn(
+      'next-step',
+      'the operator may still change workloads and run commands in all namespaces. To limit it to those that have a DataPolicy or BackupSchedule, run "perdure operator upgrade --set allNamespaces=false"',
+    );
+  const unserved = (await namespacesInUse(context.client)).filter((name) => !serves(served, name));
+  if (unserved.length > 0)
+    context.warn(
+      'next-step',
+      `the operator does not serve ${listed(unserved)}, so the DataPolicies and BackupSchedules there do not work yet. ${TO_SERVE}`,
+    );
+}
+
 async function converge(verb: 'install' | 'upgrade', given: InstallOptions, context: Context): Promise<OperatorStatus> {
   const options = { ...given, timeoutMs: given.timeoutMs ?? TIMEOUT_MS };
   const { client } = context;
   const found = await readInstallation(client).catch(failedTo(context, 'cannot query the cluster'));
   const record = planInstallation(verb, options, found);
   const { namespace } = record;
-  const values = resolveValues(record.values);
+  const values = resolveValues(record.values, { allNamespaces: await isBoundEverywhere(client) });
   const exists = async (name: string): Promise<boolean> =>
     (await client.get(NAMESPACES, name).catch(nullIfMissing)) !== null;
   for (const name of values.namespaces)
     if (name !== namespace && !(await exists(name)))
       throw new OperationError(`namespace ${name} does not exist. Create it, or remove it from the value namespaces`);
-  const validating = await client.get<KubeObject>(VALIDATING, WEBHOOK).catch(nullIfMissing);
-  if (validating !== null) await refuseNarrowing(client, scopeOf(validating), scopeFor(values));
+  const kept = await bindingsToKeep(client, namespace, values);
   const code = await codeFor(context, record, options.supplier);
   const objects = [
     ...code.objects,
@@ -146,6 +167,7 @@ async function converge(verb: 'install' | 'upgrade', given: InstallOptions, cont
   if (values.definitions) await applyCrds(context, options);
   step(context, 'apply', `apply the operator in namespace ${namespace}`);
   for (const object of objects) if (object !== role) await applyObject(context, object);
+  for (const object of kept) await applyObject(context, object);
   // An obsolete NetworkPolicy may be what keeps the operator from becoming ready.
   if (!values.networkPolicy.enabled)
     for (const object of await listOwned(client))
@@ -159,7 +181,12 @@ async function converge(verb: 'install' | 'upgrade', given: InstallOptions, cont
   // Delete obsolete objects last. The old operator pods were serving until now, and may have needed the old package and
   // permissions.
   await prune(context, objects);
-  return status!;
+  // One that came with manifests lacks the label by which `prune` finds objects.
+  if (!servesAll(values)) await deleteObject(context, clusterBinding(namespace));
+  // A binding that was just deleted may have counted.
+  const served = await servedScope(client, namespace, scopeFor(values));
+  await adviseOnScope(context, record, values, served);
+  return { ...status!, ...served };
 }
 
 /**

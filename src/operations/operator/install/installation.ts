@@ -1,6 +1,6 @@
 import { type JsonRecord, parsedObject } from '../../../base/json.ts';
 import type { Client } from '../../../client/client.ts';
-import { CLUSTER_ROLES } from '../../../client/resources.ts';
+import { CLUSTER_ROLE_BINDINGS, CLUSTER_ROLES } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { OperationError } from '../../base/context.ts';
 import { nullIfMissing, unlessForbidden } from '../../base/reads.ts';
@@ -11,7 +11,6 @@ import { VALIDATING, WEBHOOK, webhooksOf } from '../configuration.ts';
  * the record still exists after an interrupted install or uninstall.
  */
 export const RECORD_ANNOTATION = 'perdure.dev/installation';
-const CLUSTER_ROLE_BINDINGS = { ...CLUSTER_ROLES, resource: 'clusterrolebindings' };
 /** Only `perdure up` creates this ClusterRole. A cluster that has it runs the controllers without an operator. */
 const BUILT_IN_ROLE = 'system:perdure:view-datapolicies';
 

@@ -8,12 +8,12 @@ import { containerCommand } from '../../schedules/loaded-package.ts';
 import { WEBHOOK, type Webhook } from '../configuration.ts';
 import { FAIL_CLOSED_ANNOTATION, WORKLOADS_WEBHOOK } from '../fail-closed.ts';
 import { byName } from '../scope.ts';
-import { growthPermissions, RESIZE_WEBHOOK } from './growth.ts';
-import { bindingsIn, role, serviceAccount } from './rbac.ts';
-import { scaleUpPermissions } from './scale-up.ts';
-import { type OperatorValues, prometheusWords, scopeFor } from './values.ts';
+import { clusterBinding, WORKLOAD_ROLE } from './access.ts';
+import { growthPermissions, growthRules, RESIZE_WEBHOOK } from './growth.ts';
+import { binding, serviceAccount } from './rbac.ts';
+import { scaleUpPermissions, scaleUpRules } from './scale-up.ts';
+import { type OperatorValues, prometheusWords, scopeFor, servesAll } from './values.ts';
 
-const QUERY_ROLE = 'perdure-ask-members';
 const METRICS_PORT = 8080;
 const WEBHOOK_PORT = 9443;
 const EXCLUSION = 'perdure-operator-excluded';
@@ -61,8 +61,13 @@ function podTemplate({ metadata, spec }: KubeObject, { image, values, packageRef
 
 function scoped({ namespaceSelector: _, ...webhook }: Webhook, { namespace, values }: OperatorSetup): object {
   const { namespaces, excludedNamespaces } = scopeFor(values);
+  const matchConditions = webhook.matchConditions?.map(({ name, expression }) => ({
+    name,
+    expression: expression.replace("serviceAccount('perdure',", `serviceAccount('${namespace}',`),
+  }));
   return {
     ...webhook,
+    matchConditions,
     clientConfig: { service: { ...webhook.clientConfig.service, namespace } },
     ...(namespaces && { namespaceSelector: byName('In', namespaces) }),
     ...(excludedNamespaces && { namespaceSelector: byName('NotIn', excludedNamespaces) }),
@@ -98,12 +103,21 @@ function networkPolicy({ namespace, values }: OperatorSetup): KubeObject {
   };
 }
 
+function workloadAccess(role: KubeObject, { namespace, values }: OperatorSetup): readonly KubeObject[] {
+  const operator = serviceAccount(namespace, WEBHOOK);
+  return [
+    { ...role, rules: [...role.rules, ...growthRules(values), ...scaleUpRules(values)] },
+    ...values.namespaces.map((each) => binding(role, operator, each)),
+    ...(servesAll(values) ? [clusterBinding(namespace)] : []),
+  ];
+}
+
 function adapted(object: KubeObject, setup: OperatorSetup): readonly KubeObject[] {
   const { namespace, values } = setup;
   const { kind, spec, webhooks } = object;
   const metadata = { ...object.metadata, ...(object.metadata.namespace && { namespace }) };
   const operator = serviceAccount(namespace, WEBHOOK);
-  if (object.roleRef?.name === QUERY_ROLE) return bindingsIn(values.namespaces, role(QUERY_ROLE, []), operator);
+  if (metadata.name === WORKLOAD_ROLE) return workloadAccess(object, setup);
   if (metadata.name === EXCLUSION && scopeFor(values).excludedNamespaces === undefined) return [];
   switch (kind) {
     case 'PriorityClass':

@@ -34,6 +34,9 @@ export const owned = (object: KubeObject): KubeObject => ({
   metadata: { ...object.metadata, labels: { ...object.metadata.labels, ...LABELS } },
 });
 
+export const isOwned = ({ metadata }: KubeObject): boolean =>
+  Object.entries(LABELS).every(([key, value]) => metadata.labels?.[key] === value);
+
 export async function listOwned(client: Client): Promise<readonly KubeObject[]> {
   const lists = KINDS.map(async (type) => {
     const { group, version, plural } = kindOf(type)!;

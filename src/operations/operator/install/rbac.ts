@@ -30,10 +30,6 @@ export const binding = (
   roleRef: { apiGroup: GROUP, kind, name: metadata.name },
 });
 
-/** One binding in each namespace, or one for the whole cluster if `namespaces` is empty. */
-export const bindingsIn = (namespaces: readonly string[], bound: KubeObject, subject: object): readonly KubeObject[] =>
-  namespaces.length === 0 ? [binding(bound, subject)] : namespaces.map((each) => binding(bound, subject, each));
-
 export const serviceAccount = (namespace: string, name: string): object => ({
   kind: 'ServiceAccount',
   name,

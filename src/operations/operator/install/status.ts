@@ -15,10 +15,11 @@ import { CRDS } from '../../crds/index.ts';
 import { MUTATING, VALIDATING, WEBHOOK, webhooksOf } from '../configuration.ts';
 import { probeWebhook, type WebhookState } from '../probe.ts';
 import { type Scope, scopeOf, serves } from '../scope.ts';
+import { type ServedScope, servedScope } from './access.ts';
 import { missingPermissions } from './coverage.ts';
 import { type ImageSource, type Installation, readInstallation } from './installation.ts';
 
-export interface OperatorStatus extends Scope {
+export interface OperatorStatus extends ServedScope {
   /**
    * True only if every replica is up to date and Ready, one of them leads, the operator has its permissions, and the
    * webhook answered a probe.
@@ -48,7 +49,7 @@ const problem = reasons({
   OperatorHasNoLeader: (_: Record<string, never>) => 'no Ready replica holds the Lease',
   OperatorLacksPermission: (p: { denied: readonly string[] }) => `it may not ${listed(p.denied)}`,
   OperatorPermissionsUnknown: (_: Record<string, never>) =>
-    'its permissions are unknown, because you may not create SubjectAccessReviews',
+    'its permissions are unknown, because you may not list RoleBindings or create SubjectAccessReviews',
   OperatorReplicasShareNode: (p: { node: string }) =>
     `all Ready replicas run on node ${p.node}, and would fail together. If another node has room, delete one of the pods`,
   WebhookUnregistered: (_: Record<string, never>) => "the mutating webhook lacks the operator's CA",
@@ -117,9 +118,10 @@ export async function statusOf(context: Context, installation: Installation): Pr
   ]);
   const pods = all.filter((pod) => !isTerminating(pod));
   const leader = leaderAmong(pods.filter(isReady), lease, clock.now());
-  const scope = scopeOf(validating);
-  const webhook = await probeWebhook(client, await namespaceToProbe(client, scope, namespace));
-  const denied = await missingPermissions(client, namespace, scope.namespaces).catch(unlessForbidden);
+  const selected = scopeOf(validating);
+  const scope = await servedScope(client, namespace, selected).catch(unlessForbidden);
+  const webhook = await probeWebhook(client, await namespaceToProbe(client, selected, namespace));
+  const denied = scope && (await missingPermissions(client, namespace, scope.namespaces).catch(unlessForbidden));
   const missing = [
     ...CRDS.filter((_, index) => crds[index] === null).map(({ metadata }) => `CRD ${metadata.name}`),
     ...(validating === null ? [`ValidatingWebhookConfiguration ${WEBHOOK}`] : []),
@@ -143,7 +145,7 @@ export async function statusOf(context: Context, installation: Installation): Pr
     image: deployment?.spec.template.spec.containers[0].image,
     replicas: { ready: pods.filter(isReady).length, wanted: deployment?.spec.replicas ?? 0 },
     leader,
-    ...scope,
+    ...(scope ?? selected),
     webhook: webhook.state,
     problems,
     warnings: placementWarnings(pods),

@@ -8,6 +8,7 @@ import type { Scope } from '../scope.ts';
 /** The values of the Helm chart, except `image` and `monitoring`. */
 export interface OperatorValues {
   readonly namespaces: readonly string[];
+  readonly allNamespaces: boolean;
   readonly excludedNamespaces: readonly string[];
   readonly networkPolicy: {
     readonly enabled: boolean;
@@ -63,9 +64,13 @@ function checked(given: JsonRecord, defaults: JsonRecord, prefix = ''): JsonReco
 const withoutNulls = (value: JsonRecord): JsonRecord =>
   JSON.parse(JSON.stringify(value, (_key, each) => each ?? undefined));
 
+/** The defaults that depend on the cluster. They are null in the chart, whose templates look them up. */
+type ClusterDefaults = Partial<Pick<OperatorValues, 'allNamespaces'>>;
+
 /** The chart's defaults with the given values. @throws OperationError for an unknown or invalid value */
-export function resolveValues(given: JsonRecord): OperatorValues {
-  const { image: _, monitoring: __, ...defaults } = parse(CHART_VALUES);
+export function resolveValues(given: JsonRecord, { allNamespaces = false }: ClusterDefaults = {}): OperatorValues {
+  const { image: _, monitoring: __, ...ofChart } = parse(CHART_VALUES);
+  const defaults = { ...ofChart, allNamespaces };
   const values = checked(mergeValues(defaults, given), defaults) as unknown as OperatorValues;
   const { replicas, webhook } = values;
   if (!Number.isInteger(replicas) || replicas < 1) throw new OperationError('the value replicas must be at least 1');
@@ -88,3 +93,6 @@ export function scopeFor({ namespaces, excludedNamespaces }: OperatorValues): Sc
   if (namespaces.length > 0) return { namespaces };
   return excludedNamespaces.length > 0 ? { excludedNamespaces } : {};
 }
+
+export const servesAll = ({ namespaces, allNamespaces }: OperatorValues): boolean =>
+  allNamespaces && namespaces.length === 0;
