@@ -21,7 +21,7 @@ type Plan = Operations.ChangePlan;
 const DOWNTIME: Readonly<Record<Plan['downtime'], string>> = {
   none: 'none',
   member: 'one member at a time is down',
-  switchover: 'writes pause while the leader changes; what is not replicated, such as an unlogged table, is lost',
+  switchover: 'writes pause while the leader changes',
   writes: 'writes stop while a member restarts',
   all: 'the whole database is down',
 };

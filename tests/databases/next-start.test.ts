@@ -336,11 +336,11 @@ it.skipIf(!has('mariadbd'))(
     server.ask('drop table s.y');
     sh('echo "datadir=$HOME/new one" >>my.cnf');
     expect.soft(check().dangers).toEqual(one('/new one, so'));
-    server.ask('create table s.m engine=memory select 1 n');
+    server.ask('create table s.m engine=memory select 1 n; create table s.e (n int) engine=memory');
     sh('rm data/s/t.ibd; echo "[mysqld]" >my.cnf');
     expect(check()).toEqual({
-      dangers: [...one('to the default'), ...one('s/t.ibd')],
-      notes: one('s.m'),
+      dangers: [...one('to the default'), ...one('s/t.ibd'), expect.stringMatching(/MEMORY tables: s\.m$/)],
+      notes: [],
       unknowns: [],
     });
   },

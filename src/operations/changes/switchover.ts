@@ -17,7 +17,7 @@ import { complete, requestSwitchover, untilSucceeded } from './gate/actions.ts';
 import { whyBusy } from './gate/judge.ts';
 import { rereadIfUnhealthy } from './gate/patience.ts';
 import { endDisruption, untilHealthy } from './gate/restart.ts';
-import { look, type View } from './gate/view.ts';
+import { databaseOf, look, type View } from './gate/view.ts';
 import { runChange } from './run.ts';
 import { waitUntil } from './wait.ts';
 
@@ -142,7 +142,11 @@ export async function switchover(options: SwitchoverOptions, context: OperationC
     operation: 'switchover',
     needsHealth: true,
     command: commandLine(`switchover sts/${name}`, options, { to }),
-    plan: async (_, view, earlier) => planSwitchover(view, to, earlier?.formerLeader, outcome),
+    async plan(run, view, earlier) {
+      const work = planSwitchover(view, to, earlier?.formerLeader, outcome);
+      const loss = work === NO_WORK ? undefined : await databaseOf(run).lossInSwitchover(view, outcome.leader!);
+      return loss === undefined ? work : refuse(loss);
+    },
   });
   return { ...result, ...outcome };
 }

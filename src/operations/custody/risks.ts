@@ -58,7 +58,7 @@ export const RISKS = {
   },
   'volatile-data': {
     harm: 'A member stops although some of its data is only in memory or outside its claims. It has the effect of `rollout.allowDataLoss` for one run.',
-    commands: `${RESTARTS}, \`restore --in-place\`, \`volumes use\``,
+    commands: `${RESTARTS}, \`switchover\`, \`restore --in-place\`, \`volumes use\``,
   },
   'other-server': {
     harm: 'A second database server in the pod, which the backup leaves out, may restart without its data.',

@@ -66,6 +66,11 @@ export interface BackupProfile {
   readonly confirmLeader?: (session: Session, leader: string) => Promise<string | undefined>;
   /** Prints the data. */
   readonly save: Command;
+  /**
+   * Built-in profiles only: `save` prints the data that `survey` calls `volatile`, and `load` reads that into the
+   * restored server once it runs. `load` must be safe to repeat.
+   */
+  readonly volatile?: { readonly save: Command; readonly load: Command };
   /** Used instead of `save` if a mover (a helper pod that mounts the volumes) can reach the backup store. */
   readonly files?: FileBackup;
   /**

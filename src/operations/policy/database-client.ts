@@ -7,7 +7,8 @@ import type { SetFacts } from '../base/facts/set-facts.ts';
 import { unlessForbidden } from '../base/reads.ts';
 import type { Reason } from '../base/reason.ts';
 import type { ScaleUpActionName } from '../base/scale-up.ts';
-import { shortened } from '../base/text.ts';
+import { listed, shortened } from '../base/text.ts';
+import { restartOf } from '../databases/day-two.ts';
 import type { Session, Step } from '../databases/driver.ts';
 import type { ScaleUpDriver, ScaleUpStep, ScaleUpTask } from '../databases/scale-up-driver.ts';
 import { tlsDriverOf } from '../members/certificates/read.ts';
@@ -141,8 +142,20 @@ export class DatabaseClient {
     );
   }
 
-  requestSwitchover(target: Target, { from, to, id = to, exact }: Switchover): Promise<string | undefined> {
-    return this.request(target, 'handOver', from, { leader: from, candidate: to, id }, exact);
+  /** What a switchover from `leader` would lose, unless the user allows that. A leader that cannot tell may step down. */
+  async lossInSwitchover(target: Target, leader: string): Promise<string | undefined> {
+    const { profile, spec } = target.snapshot;
+    const { unreplicated } = restartOf(profile?.name);
+    if (unreplicated === undefined || spec.allowDataLoss) return undefined;
+    const printed = await this.exec(target, leader, unreplicated).catch(() => '');
+    const tables = printed.split('\n').filter(Boolean);
+    if (tables.length === 0) return undefined;
+    return `a switchover from ${leader} empties its unlogged tables: ${listed(tables)}. Make them logged, or allow that with --accept volatile-data or the DataPolicy's rollout.allowDataLoss`;
+  }
+
+  async requestSwitchover(target: Target, { from, to, id = to, exact }: Switchover): Promise<string | undefined> {
+    const loss = await this.lossInSwitchover(target, from);
+    return loss ?? this.request(target, 'handOver', from, { leader: from, candidate: to, id }, exact);
   }
 
   async #scalingUp<T>(target: Target, work: (driver: ScaleUpDriver, session: Session) => Promise<T>): Promise<T> {

@@ -55,10 +55,13 @@ export async function byNextStart(
     switchesOver: hasPeers && canSwitchOver(member, snapshot),
     hasPeers,
     keepsMounts: mountsOf(next, spec).every((each) => mountsOf(now, pod.spec).includes(each)),
+    allowsDataLoss: snapshot.spec.allowDataLoss,
     dropsFile: (path) => !snapshot.spec.allowDataLoss && endsWithPod(path, now, snapshot.facts.set),
     now,
     next,
   };
+  const loss = restart.leads && restart.switchesOver ? await database.lossInSwitchover(view, member) : undefined;
+  if (loss !== undefined) return { dangers: [loss], notes: [] };
   return database.exec(view, member, check.command(restart), TIMEOUT_MS).then(
     (printed) => check.judge(printed, restart),
     ({ message }: Error) => ({

@@ -21,6 +21,8 @@ export interface Survey {
   readonly missing: readonly Omission[];
   /** The entries of `missing` that make the restored data differ from the source's. */
   readonly altered: readonly string[];
+  /** The entries of `missing` that have data which the database would not keep across a crash. */
+  readonly volatile: readonly string[];
   /** False if `save` reads some data while that data can still change. */
   readonly isConsistent: boolean;
   /** The container's mounts, with symbolic links in their paths resolved. A nested mount comes before its parent. */
@@ -81,10 +83,10 @@ export async function surveyOf(member: Member, command: readonly string[], conta
     others,
     mounts: innermostFirst,
     altered: all('altered').map(([, name = '']) => name),
-    missing: [...all('altered'), ...all('inconsistent'), ...all('missing')].map(([, name = '', reason = '']) => ({
-      name,
-      reason,
-    })),
+    volatile: all('volatile').map(([, name = '']) => name),
+    missing: ['altered', 'inconsistent', 'volatile', 'missing']
+      .flatMap(all)
+      .map(([, name = '', reason = '']) => ({ name, reason })),
     isConsistent: all('inconsistent').length === 0,
     identity: all('identity')[0]?.[1],
     owner: /^\d+:\d+$/.exec(all('owner')[0]?.[1] ?? '')?.[0],

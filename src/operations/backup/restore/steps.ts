@@ -10,6 +10,7 @@ import { checkChecksums, verifiesWhileLoading } from './checksums.ts';
 import { checkFit } from './driver.ts';
 import { isolate, stopBackgroundWork } from './isolate.ts';
 import { loadData, loadOthers, membersOf, startLoader, updatePassword } from './load.ts';
+import { loadVolatileRows } from './load-volatile.ts';
 import { loadDatabaseFiles, loadVolumes } from './load-volumes.ts';
 import { loaderPodName } from './loader.ts';
 import { clearPlace, stopAndCopy } from './overwrite.ts';
@@ -176,6 +177,12 @@ function workloadSteps({ target, verify, stored }: Planned): readonly Step[] {
       judgesBackup: true,
       run: on(target, startMember),
     },
+    ...when(stored.backup.status.volatileRows && target.commands.volatile, {
+      name: 'load-volatile',
+      description: 'load the rows of unlogged tables',
+      judgesBackup: true,
+      run: on(target, loadVolatileRows),
+    }),
     { name: 'check', description: 'check the restored database', judgesBackup: true, run: on(target, checkServer) },
     ...finish(others > 0 ? `start ${counted(others, 'more member')}` : 'finish'),
     ...when(target.inPlace && verify && set.spec.replicas !== 0, {

@@ -4,6 +4,7 @@ import type { Context } from '../../base/context.ts';
 import { mountHolding } from '../../base/facts/lasting.ts';
 import { isReady } from '../../base/facts/pod-facts.ts';
 import type { Pod, StatefulSet } from '../../base/observed.ts';
+import { listed } from '../../base/text.ts';
 import { backupMethodOf } from '../../databases/backup-methods.ts';
 import { containerFor, type DataProfile, type MemberFacts, PROFILES } from '../../members/index.ts';
 import { clusterAccess } from '../../workload/cluster-access.ts';
@@ -45,6 +46,9 @@ async function whyNotOnClaims(
     : [];
   const places = survey?.data.length ? survey.data : reported;
   if (command && places.length === 0) return `${name} did not report where it keeps its data`;
+  // Data that the backup can save and load, such as an unlogged table, also survives a clean stop.
+  const inMemory = backupMethodOf(profile)?.volatile === undefined ? (survey?.volatile ?? []) : [];
+  if (inMemory.length > 0) return `${name} keeps ${listed(inMemory)} only in memory`;
   const outside = offClaims(pod.spec.volumes, places);
   return outside && `${name} keeps data in ${outside.path}, which is not on a claim`;
 }

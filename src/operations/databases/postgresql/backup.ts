@@ -1,5 +1,5 @@
 import type { BackupProfile } from '../backup-profile.ts';
-import { assign, ROWS, shell } from '../shell/script.ts';
+import { assign, ROWS, shell, WATCHDOG } from '../shell/script.ts';
 import adoptPassword from './adopt-password.sh?raw' with { type: 'text' };
 import amcheck from './amcheck.sh?raw' with { type: 'text' };
 import amcheckSql from './amcheck.sql?raw' with { type: 'text' };
@@ -14,6 +14,7 @@ import { CONVENTIONS } from './images.ts';
 import keepWalSql from './keep-wal.sql?raw' with { type: 'text' };
 import limitWal from './limit-wal.sh?raw' with { type: 'text' };
 import load from './load.sh?raw' with { type: 'text' };
+import loadUnlogged from './load-unlogged.sh?raw' with { type: 'text' };
 import loadWal from './load-wal.sh?raw' with { type: 'text' };
 import { LOGIN } from './login.ts';
 import markSql from './mark.sql?raw' with { type: 'text' };
@@ -26,6 +27,8 @@ import repmgr from './repmgr.sh?raw' with { type: 'text' };
 import repmgrSql from './repmgr.sql?raw' with { type: 'text' };
 import save from './save.sh?raw' with { type: 'text' };
 import saveSql from './save.sql?raw' with { type: 'text' };
+import saveUnlogged from './save-unlogged.sh?raw' with { type: 'text' };
+import saveUnloggedSql from './save-unlogged.sql?raw' with { type: 'text' };
 import saveWal from './save-wal.sh?raw' with { type: 'text' };
 import schemasSql from './schemas.sql?raw' with { type: 'text' };
 import singleUser from './single-user.sh?raw' with { type: 'text' };
@@ -58,6 +61,9 @@ export const inEachDatabase = (script: string): readonly string[] =>
 /** Builds a command that runs on the restored files. */
 const onFiles = (scripts: readonly string[], ...args: readonly string[]): readonly string[] =>
   shell(['set -e; LOCATIONS=$1; shift', ROWS, target, ...scripts], '{locations}', ...args);
+
+/** Moves stdin to descriptor 3, so that the login commands do not consume the input that Perdure sends. */
+const KEEP_INPUT = 'exec 3<&0 </dev/null; set -e';
 
 const QUERY = `PGOPTIONS="$PGOPTIONS -c default_transaction_read_only=on -c search_path=\\"\\$user\\",public"
 printf '%s\\n' "$1" | sql -d "\${2:-postgres}"`;
@@ -109,13 +115,12 @@ export const postgresqlBackup: BackupProfile = {
     survey,
   ]),
   save: inServer([inBackupMode(saveSql), COPY, save]),
+  volatile: {
+    save: inServer([WATCHDOG, assign('TABLE_SQL', saveUnloggedSql), saveUnlogged]),
+    load: shell([KEEP_INPUT, ROWS, ...LOGIN, source, loadUnlogged]),
+  },
   files: {
-    hold: shell([
-      // Move stdin to descriptor 3, so that the login commands do not consume the input that Perdure sends.
-      'exec 3<&0 </dev/null; set -e',
-      ...[ROWS, ...LOGIN, source, inBackupMode(holdSql)],
-      'keeping_wal',
-    ]),
+    hold: shell([KEEP_INPUT, ROWS, ...LOGIN, source, inBackupMode(holdSql), 'keeping_wal']),
     rest: inServer([COPY, 'sh -c "$PERDURE_COPY" sh rest "$1"'], '{state}'),
     exceptRoles: ['wal', 'marker'],
     exclude: { data: `${EMPTY} ${SKIPPED}`.split(' ') },

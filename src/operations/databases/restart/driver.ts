@@ -23,6 +23,8 @@ export interface RestartDriver {
   readonly copies?: DataCopies;
   /** For a server whose latest writes may be only in its memory, because its volume is full. */
   readonly rescue?: Rescue;
+  /** Runs in a leader, and prints the tables that have rows which no follower gets. A switchover empties them. */
+  readonly unreplicated?: readonly string[];
   /** The profile's `beforeStop` only makes the leader step down, so it can serve as a switchover. */
   readonly stepsDown?: true;
   /** The program to suggest if the profile has no switchover. */
@@ -92,6 +94,8 @@ export interface Restart {
   readonly hasPeers: boolean;
   /** The next pod mounts what this pod mounts, so this pod's files show what the next one finds. */
   readonly keepsMounts: boolean;
+  /** The user has accepted the loss of data that is only in memory. */
+  readonly allowsDataLoss?: boolean;
   /** Whether the restart deletes the file at this path, and the user has not accepted such a loss. */
   dropsFile(path: string): boolean;
   readonly now: Container;

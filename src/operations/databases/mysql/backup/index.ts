@@ -2,6 +2,7 @@ import type { BackupProfile } from '../../backup-profile.ts';
 import { assign, ROWS, shell, WATCHDOG } from '../../shell/script.ts';
 import { mysqlAccounts } from '../accounts/index.ts';
 import type { Flavor } from '../client.ts';
+import memoryTables from '../memory-tables.sh?raw' with { type: 'text' };
 import adoptPassword from './adopt-password.sh?raw' with { type: 'text' };
 import checkTables from './check-tables.sh?raw' with { type: 'text' };
 import checkValues from './check-values.sh?raw' with { type: 'text' };
@@ -20,6 +21,7 @@ import save from './save.sh?raw' with { type: 'text' };
 import { inServer, onFiles } from './scripts.ts';
 import snapshot from './snapshot.sh?raw' with { type: 'text' };
 import survey from './survey.sh?raw' with { type: 'text' };
+import surveyMemory from './survey-memory.sh?raw' with { type: 'text' };
 import surveyServer from './survey-server.sh?raw' with { type: 'text' };
 
 const QUERY = `result=$(sql \${2:+--database="$2"} -e "$1")
@@ -30,7 +32,7 @@ export function dumpBackup(flavor: Flavor): BackupProfile {
   const prelude = [assign('ROWS_SQL', rowsSql), assign('ROWS_SED', rowsSed), header, snapshot];
   return {
     keepsPosition: false,
-    survey: inServer(flavor, [survey, surveyServer]),
+    survey: inServer(flavor, [memoryTables, surveyMemory, survey, surveyServer]),
     save: inServer(flavor, [...prelude, WATCHDOG, harm, `save() {\n${save}}`, 'watch_output save "$@"']),
     count: inServer(flavor, [count], '{state}', '{checksums}'),
     load: onFiles(flavor, 'load', load),
@@ -57,7 +59,7 @@ export function physicalBackup(flavor: Flavor): BackupProfile {
   return {
     ...dump,
     verbatim: true,
-    survey: inServer(flavor, [physicalSurvey, surveyServer]),
+    survey: inServer(flavor, [memoryTables, surveyMemory, physicalSurvey, surveyServer]),
     save: inServer(flavor, [header, WATCHDOG, harm, physicalSave]),
     load: onFiles(flavor, 'load', physicalLoad),
     // A physical restore writes nothing to the binary log, so replicas cannot get the data by replication.

@@ -24,4 +24,3 @@ found=$(sql -e "SELECT CONCAT('the engine of table ', $table, ' is ', engine) $t
 [ -z "$found" ] || refuse "a physical backup would be incomplete: $found. Omit --physical"
 found=$(sql -e "$encrypted LIMIT 1")
 [ -z "$found" ] || refuse "a restore has no keys for encrypted files ($found). Use --volumes only"
-sql -e "SELECT 'missing', CONCAT('the rows of table ', $table), 'a MEMORY table is empty when a server starts' $tables AND engine = 'MEMORY'"

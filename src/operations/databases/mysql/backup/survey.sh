@@ -9,8 +9,7 @@ elif [ -n "$prepared" ]; then row missing 'prepared XA transactions' 'a dump hol
 if is_galera; then
   sql -e "SELECT 'missing', CONCAT('the rows of table ', $table, ' on other members'), 'Galera replicates only InnoDB tables' $tables AND NOT engine <=> 'InnoDB'"
 fi
-sql -e "SELECT 'missing', CONCAT('the rows of table ', $table), IF(engine = 'MEMORY', 'a MEMORY table is empty when a server starts', 'they are stored elsewhere')
-    $tables AND (engine = 'MEMORY' OR $external AND engine <> 'MRG_MyISAM');
+sql -e "SELECT 'missing', CONCAT('the rows of table ', $table), 'they are stored elsewhere' $tables AND $external AND engine <> 'MRG_MyISAM';
   SELECT 'altered', CONCAT('the engine of table ', $table), CONCAT('a restore does not load ', engine, ', which could reach other servers')
     $tables AND $external AND engine <> 'MRG_MyISAM';
   SELECT 'missing', CONCAT('view ', $table), 'of the schema sys, only your tables are saved'

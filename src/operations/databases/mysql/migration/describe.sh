@@ -12,8 +12,7 @@ sql -e "$session
   SELECT 'holds', CONCAT('database ', schema_name), '' FROM information_schema.schemata
   WHERE schema_name NOT IN ('mysql', 'information_schema', 'performance_schema', 'sys') AND schema_name NOT LIKE '#mysql50#%';
   SELECT DISTINCT 'holds', CONCAT('the ', engine, ' tables of database ', table_schema), '' $tables AND engine IS NOT NULL;
-  SELECT 'holds', 'the setting lower_case_table_names', @@lower_case_table_names;
-  SELECT 'note', CONCAT('MEMORY table ', $table, ' is emptied, as by any restart') $tables AND engine = 'MEMORY' LIMIT 5"
+  SELECT 'holds', 'the setting lower_case_table_names', @@lower_case_table_names"
 # Before MariaDB 10.6, this table has no file names. The .isl files below show the same.
 sql -e "SELECT 'obstacle', CONCAT(path, ' is outside the data directory') FROM ($files) AS files WHERE path LIKE '/%' AND LOCATE(@@datadir, path) <> 1" 2>/dev/null || :
 set +f

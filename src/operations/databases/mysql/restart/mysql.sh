@@ -1,10 +1,9 @@
 # shellcheck shell=sh disable=SC2154,SC3013
-# Prints the MEMORY tables, and the datadir of the option files if it is not the one in use. Sets $directory and
+# Prints the MEMORY tables with rows, and the datadir of the option files if it is not the one in use. Sets $directory and
 # $pid_file.
 directory=$(sql -e 'SELECT @@datadir') && base=$(sql -e 'SELECT @@basedir') && pid_file=$(sql -e 'SELECT @@pid_file') || exit 1
 echo "running-dir $directory"
-sql -e "SELECT CONCAT('memory ', table_schema, '.', table_name) FROM information_schema.tables
-  WHERE engine = 'MEMORY' AND table_schema NOT IN ('information_schema', 'performance_schema', 'sys')" || exit 1
+sql -e "$fresh_counts SELECT CONCAT('memory ', table_schema, '.', table_name) $filled_memory_tables" || exit 1
 
 compare_datadir() {
   read -r program || { unknown datadir "the server's /proc/PID/cmdline is unreadable"; return; }

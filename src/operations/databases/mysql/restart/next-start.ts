@@ -7,15 +7,17 @@ import UNKNOWN from '../../restart/unknown.sh?raw' with { type: 'text' };
 import { unknownsIn } from '../../restart/unknown.ts';
 import { shell } from '../../shell/script.ts';
 import { type Flavor, loginTo } from '../client.ts';
+import MEMORY_TABLES from '../memory-tables.sh?raw' with { type: 'text' };
 import MYSQL from './mysql.sh?raw' with { type: 'text' };
 
 const isMysqlData = (path: string): boolean =>
   /\.(ibd|ibu|M[AY][DI])$|^(ibdata|undo_?)\d+$/.test(path) && !/(^|\/)#/.test(path);
 
 export function judgeMysql(printed: string, restart: Restart): SideEffects {
-  const { member, keepsMounts } = restart;
+  const { member, keepsMounts, allowsDataLoss } = restart;
   const [from = ''] = valuesIn(printed, 'running-dir');
   const tables = valuesIn(printed, 'memory');
+  const emptied = tables.length > 0 ? [`a restart of ${member} empties its MEMORY tables: ${listed(tables)}`] : [];
   return {
     dangers: [
       ...(keepsMounts ? valuesIn(printed, 'other-dir').map((to) => moved(member, 'datadir', from, to)) : []),
@@ -25,13 +27,14 @@ export function judgeMysql(printed: string, restart: Restart): SideEffects {
         restart,
         (path, isDirectory) => isMysqlData(path) || (isDirectory && !/^(#|\.|(tmp|logs?)$)/.test(path)),
       ),
+      ...(allowsDataLoss ? [] : emptied),
     ],
-    notes: tables.length > 0 ? [`a restart of ${member} empties its MEMORY tables: ${listed(tables)}`] : [],
+    notes: allowsDataLoss ? emptied : [],
     unknowns: unknownsIn(printed),
   };
 }
 
 export const nextStartFor = (flavor: Flavor): StartCheck => ({
-  command: () => shell([...loginTo(flavor), UNKNOWN, MYSQL, LINKS, DELETED_FILES]),
+  command: () => shell([...loginTo(flavor), UNKNOWN, MEMORY_TABLES, MYSQL, LINKS, DELETED_FILES]),
   judge: judgeMysql,
 });

@@ -3,6 +3,7 @@ import { keepLog, logRemoved } from '../../postgresql/restart/keep-log.ts';
 import { nextStart } from '../../postgresql/restart/next-start.ts';
 import { reconnect } from '../../postgresql/restart/reconnect.ts';
 import { settings } from '../../postgresql/restart/settings.ts';
+import { unreplicated } from '../../postgresql/restart/unlogged.ts';
 import { runsPatroni } from '../index.ts';
 
 /** The policy's `connection` may describe Patroni's REST API, so log in to PostgreSQL as the profile's query does. */
@@ -18,6 +19,7 @@ export const patroniRestarts: Restarts = {
       settings: { ...settings, command: withPodLogin(settings.command) },
       nextStart: { ...nextStart, command: (restart) => withPodLogin(nextStart.command(restart)) },
       reconnect: withPodLogin(reconnect),
+      unreplicated: withPodLogin(unreplicated),
       logRemoved,
       keepLog: (lease) => withPodLogin(keepLog(lease)),
     },

@@ -1,0 +1,2 @@
+# shellcheck shell=sh disable=SC2154
+sql -e "$fresh_counts SELECT 'volatile', CONCAT('the rows of table ', $table), 'a MEMORY table is empty when a server starts' $filled_memory_tables"
