@@ -79,11 +79,11 @@ export const CHANGES: Task = {
     },
     rotate: {
       summary: 'change a password in the database and its Secret',
-      flags: { Password: '--user --password-file --restart-clients --keep-old' },
+      flags: { Password: '--user --password-file --restart-clients --no-restart-clients --keep-old' },
       examples: {
         'Generate a new password for the administrator': 'perdure rotate sts/db',
         "Set an application's password, and restart its Deployments":
-          'perdure rotate sts/db --user app --password-file new.txt --restart-clients',
+          'perdure rotate sts/db --user app --password-file new.txt',
       },
       exits: { ...EXITS, 0: 'the rotation is complete, or paused by --keep-old; or the plan was only printed' },
     },

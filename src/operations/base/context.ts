@@ -18,7 +18,7 @@ export type Progress =
   /** `reason` is a stable code. Only warnings about the fate of data have one. */
   | {
       readonly kind: 'warning';
-      readonly category?: WarningKind | HarmKind;
+      readonly category: WarningKind | HarmKind;
       readonly message: string;
       readonly reason?: string;
     };
@@ -116,8 +116,6 @@ export interface Context extends TransferOptions {
   /** Reports a fact that asks nothing of the reader. */
   note(message: string): void;
   warn(kind: WarningKind, warning: string | Reason): void;
-  /** UNCONVERTED */
-  warn(warning: string | Reason): void;
   /** Reports a harm that could not be known before something had changed. The command then exits with 2. */
   harm(kind: HarmKind, harm: string | Reason): void;
 }
@@ -136,12 +134,12 @@ export function contextOf(
   const harms: string[] = [];
   const notes = new Set<string>();
   const report = onProgress ?? ((): void => {});
-  const tell = (category: WarningKind | HarmKind | undefined, text: string | Reason, lists: string[][]): void => {
+  const tell = (category: WarningKind | HarmKind, text: string | Reason, lists: string[][]): void => {
     const { message, reason } = typeof text === 'string' ? { message: text, reason: undefined } : text;
     const lacking = lists.filter((list) => !list.includes(message));
     if (lacking.length === 0) return;
     for (const list of lacking) list.push(message);
-    report({ kind: 'warning', ...(category && { category }), message, ...(reason && { reason }) });
+    report({ kind: 'warning', category, message, ...(reason && { reason }) });
   };
   return {
     client,
@@ -161,14 +159,13 @@ export function contextOf(
       if (!notes.has(message)) report({ kind: 'note', message });
       notes.add(message);
     },
-    warn: (kind: string | Reason, warning?: string | Reason) =>
-      warning === undefined ? tell(undefined, kind, [warnings]) : tell(kind as WarningKind, warning, [warnings]),
+    warn: (kind, warning) => tell(kind, warning, [warnings]),
     harm: (kind, harm) => tell(kind, harm, [warnings, harms]),
   };
 }
 
 /** Passes on a warning or harm from an operation that runs within another. */
-export function forward(context: Messages, { category = 'next-step', message }: Progress & { kind: 'warning' }): void {
+export function forward(context: Messages, { category, message }: Progress & { kind: 'warning' }): void {
   if (isHarm(category)) context.harm(category, message);
   else context.warn(category, message);
 }

@@ -27,3 +27,14 @@ export type HarmKind = keyof typeof HARM_KINDS;
 
 export const isHarm = (category: string | undefined): category is HarmKind =>
   category !== undefined && Object.hasOwn(HARM_KINDS, category);
+
+/** A line of a plan. A `fact` says what the command will do, and asks nothing of the reader. */
+export interface Note {
+  readonly kind: 'fact' | Exclude<WarningKind, 'unfinished' | 'left-behind'>;
+  readonly text: string;
+}
+
+export const noted = (kind: Note['kind'], texts: readonly string[]): readonly Note[] =>
+  texts.map((text) => ({ kind, text }));
+
+export const textsOf = (notes: readonly Note[]): readonly string[] => [...new Set(notes.map(({ text }) => text))];

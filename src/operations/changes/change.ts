@@ -1,5 +1,6 @@
 // What all changes to a running StatefulSet have in common.
 
+import type { Note } from '../base/warning.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import type { PlannedStep } from '../base/context.ts';
 import { type Context, OperationError, type TransferPath } from '../base/context.ts';
@@ -179,7 +180,7 @@ export interface Step extends PlannedStep {
 export interface Work {
   readonly steps: readonly Step[];
   readonly downtime?: ChangePlan['downtime'];
-  readonly risks?: readonly string[];
+  readonly risks?: readonly Note[];
   readonly needs?: readonly Permission[];
   /** How many sets of volumes the steps record, each in a ConfigMap. */
   readonly volumeSets?: number;
@@ -191,7 +192,7 @@ const DOWNTIMES = ['all', 'writes', 'switchover', 'member'] as const;
 export const inSequence = (...parts: readonly Work[]): Required<Work> => ({
   steps: parts.flatMap(({ steps }) => steps),
   downtime: DOWNTIMES.find((each) => parts.some(({ downtime }) => downtime === each)) ?? 'none',
-  risks: [...new Set(parts.flatMap(({ risks = [] }) => risks))],
+  risks: parts.flatMap(({ risks = [] }) => risks),
   needs: parts.flatMap(({ needs = [] }) => needs),
   volumeSets: parts.reduce((sum, { volumeSets = 0 }) => sum + volumeSets, 0),
 });

@@ -1,5 +1,6 @@
 // `perdure migrate`: moves a database to other manifests, or into a server that something else manages.
 
+import { noted, textsOf } from '../base/warning.ts';
 import type { StatefulSet } from '../../api/generated/types/apps.ts';
 import { deepEqual } from '../../base/json.ts';
 import { DEPLOYMENTS, NAMESPACES, PODS, SECRETS, SERVICES, STATEFUL_SETS } from '../../client/resources.ts';
@@ -50,9 +51,9 @@ const REHEARSE: PlannedStep = {
   description: 'restore the backup in a temporary namespace, migrate that copy, and compare all its data',
 };
 const RISKS = [
-  'all members stop together, whatever their disruption budget',
-  'nothing may apply the old manifests again. Suspend automatic syncs, and apply the new ones afterwards',
-  'the old volumes are kept. Going back to them leaves out all later writes',
+  ...noted('fact', ['all members stop together, whatever their disruption budget']),
+  ...noted('next-step', ['nothing may apply the old manifests again. Suspend automatic syncs, and apply the new ones afterwards']),
+  ...noted('guarded', ['the old volumes are kept. Going back to them leaves out all later writes']),
 ];
 
 const subjectOf = ({ kind, name }: MigrateOptions): string => `${isDeployment({ kind }) ? 'deploy' : 'sts'}/${name}`;
@@ -192,6 +193,7 @@ async function carryOut(run: MigrationRun, source: Source, method: Method): Prom
   const unchanged = `${subjectOf(options)} was not changed`;
   const save = options.store === false ? undefined : backupStep(options.store, options, unchanged);
   const cutOver = { name: 'cut-over', description: method.step };
+  const unrehearsed = `there is no ${save ? 'rehearsal' : 'backup and no rehearsal'}, so the pause and the changes of settings are not known`;
   const plan: MigrateResult = {
     ...emptyResult(run),
     ...{ to: method.to, profile: source.profile.name, downtime: 'all' },
@@ -201,15 +203,14 @@ async function carryOut(run: MigrationRun, source: Source, method: Method): Prom
       cutOver,
       CHECK,
     ],
-    risks: [
-      ...(rehearses(options)
-        ? []
-        : [
-            `there is no ${save ? 'rehearsal' : 'backup and no rehearsal'}, so the pause and the changes of settings are not known`,
-          ]),
-      ...[...source.description.note, ...(await replicaRisks(run, source)), ...method.risks, ...RISKS],
-      ...suggestJob(context, requestedBytes([source.claim])),
-    ],
+    risks: textsOf([
+      ...noted('accepted', rehearses(options) ? [] : [unrehearsed]),
+      ...noted('fact', source.description.note),
+      ...noted('guarded', await replicaRisks(run, source)),
+      ...noted('fact', method.risks),
+      ...RISKS,
+      ...noted('fact', suggestJob(context, requestedBytes([source.claim]))),
+    ]),
   };
   if (options.dryRun) return plan;
   return withWayBack(run, async () => {

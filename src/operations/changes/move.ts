@@ -1,3 +1,4 @@
+import { noted } from '../base/warning.ts';
 import { NODES, STORAGE_CLASSES } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { commandLine } from '../base/commands.ts';
@@ -114,7 +115,7 @@ async function plan(run: Run, view: View, options: MoveOptions): Promise<Work> {
   );
   const isGathering = isGiven(options) && members.length > 1;
   const risks = isGathering ? [`all members will be on ${placeText(options)}, and will fail with it`] : [];
-  if (storageClass === undefined) return inSequence(moves, { steps: [], risks });
+  if (storageClass === undefined) return inSequence(moves, { steps: [], risks: noted('fact', risks) });
 
   const moved = relocations.flatMap(({ claims }) => claims.map(nameOf));
   const left = (await claimsIn(run.context, namespace))
@@ -130,7 +131,7 @@ async function plan(run: Run, view: View, options: MoveOptions): Promise<Work> {
     moves,
     isPartial ? NO_WORK : await planTemplates(run, view, templates, { storageClass }),
     moved.length > 0 ? planManifests(selection, `class ${storageClass}`) : NO_WORK,
-    { steps: [], risks },
+    { steps: [], risks: noted('fact', risks) },
   );
 }
 

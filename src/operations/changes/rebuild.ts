@@ -1,3 +1,4 @@
+import { noted } from '../base/warning.ts';
 import { commandLine } from '../base/commands.ts';
 import type { OperationContext } from '../base/context.ts';
 import type { Member } from '../base/facts/set-facts.ts';
@@ -88,7 +89,7 @@ async function plan(run: Run, view: View, options: RebuildOptions, earlier: Chan
     const description = `wait until ${name} has caught up on the volume that it got earlier`;
     const risks = syncing === undefined ? [] : [`to start over, first go back: ${commandFor('use', syncing)}`];
     const sync: Step = { name: 'sync', description, run: (within) => untilHealthy(within, name) };
-    return { steps: [sync, ...(seeder ? [comparison(seeder, name)] : [])], risks };
+    return { steps: [sync, ...(seeder ? [comparison(seeder, name)] : [])], risks: noted('fact', risks) };
   }
   const { claims: chosen = [] } = options;
   const discard = accepts(options, 'replica-data');
@@ -134,14 +135,14 @@ async function plan(run: Run, view: View, options: RebuildOptions, earlier: Chan
   const load = `the pod's own start-up has to copy the data from ${leader}, as for a new replica. That puts load on ${leader}`;
   const copy = seeder
     ? await planSeeding(run, view, { seeder, member, templates, claims, judge: gate.judge, swapIn })
-    : { steps: [step], risks: [load] };
+    : { steps: [step], risks: noted('fact', [load])};
   const risks = [
     ...(discard ? [`whatever only ${name} has will be missing from the database`] : []),
     `any damage in the files of ${leader} is copied too, so check its tables before you release the old volumes`,
     `only the old volumes will have any other files or unlogged writes of ${name}, so releasing them needs ${flagFor('only-copy')}`,
     KEEPS_VOLUMES,
   ];
-  return inSequence(stop, copy, { steps: [], risks, volumeSets: 1 });
+  return inSequence(stop, copy, { steps: [], risks: noted('guarded', risks), volumeSets: 1 });
 }
 
 /** Gives a replica a new volume with the leader's data, once another member is proved to hold the data. @throws OperationError */

@@ -1,3 +1,4 @@
+import { noted } from '../base/warning.ts';
 import { deepEqual } from '../../base/json.ts';
 import { compareQuantity } from '../../base/quantity.ts';
 import { STATEFUL_SETS } from '../../client/resources.ts';
@@ -86,7 +87,7 @@ async function planClaims(run: Run, view: View, wanted: KubeObject): Promise<Wor
       other.length > 0
         ? [`${listed(other.map(nameOf))} will differ from the template until you run perdure move or perdure resize`]
         : [];
-    parts.push(await planGrowth(run, view, small, size), { steps: [], risks });
+    parts.push(await planGrowth(run, view, small, size), { steps: [], risks: noted('next-step', risks) });
   }
   return inSequence(...parts);
 }
@@ -138,7 +139,7 @@ async function plan(run: Run, view: View, options: RecreateOptions, earlier?: Ch
     await planClaims(run, view, wanted),
     connections,
     { steps: checks },
-    { steps: deepEqual(change(set).spec, set.spec) ? [] : [replace], risks, needs: await permissionsToReplace(run) },
+    { steps: deepEqual(change(set).spec, set.spec) ? [] : [replace], risks: noted('fact', risks), needs: await permissionsToReplace(run) },
     pods,
     { steps: isHeld || isMarked ? [resume] : [] },
   );

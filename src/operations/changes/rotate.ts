@@ -1,3 +1,4 @@
+import { noted } from '../base/warning.ts';
 import { nameSuffix, type Random } from '../../base/random.ts';
 import { PODS } from '../../client/resources.ts';
 import { ENGINES } from '../accounts/engines.ts';
@@ -325,7 +326,7 @@ async function plan(run: Run, view: View, options: RotateOptions, earlier: Chang
     published ? NO_WORK : change,
     planClients(guarded, { ...rotation, published }, consumers, options),
     keepOld
-      ? { steps: [], risks: [`the old password stays ${validity}. To finish: ${finishing(run, rotation)}`] }
+      ? { steps: [], risks: noted('next-step', [`the old password stays ${validity}. To finish: ${finishing(run, rotation)}`])}
       : finish,
   );
   const begin = inSequence(
@@ -341,13 +342,13 @@ async function plan(run: Run, view: View, options: RotateOptions, earlier: Chang
     reverses ? step('reverse', `exchange the old and the new password in ${stored}`, updateRecord) : NO_WORK,
     {
       steps: [],
-      risks: repair ? [`the database rejects the password in ${key}, which may have been overwritten`] : [],
+      risks: noted('fact', repair ? [`the database rejects the password in ${key}, which may have been overwritten`] : []),
     },
   );
   return inSequence(begin, {
     ...work,
     steps: work.steps.map((each) => withAdvice(each, rotation)),
-    risks: [...work.risks, ...notesOf(secret, rotation, engine), ...delaysIn(view)],
+    risks: [...work.risks, ...noted('next-step', notesOf(secret, rotation, engine)), ...noted('fact', delaysIn(view))],
   });
 }
 

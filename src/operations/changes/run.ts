@@ -2,6 +2,7 @@
 // step, and then plans the remaining work. No list of finished steps is kept, because a plan follows from the cluster's
 // state alone.
 
+import { textsOf } from '../base/warning.ts';
 import { nameSuffix } from '../../base/random.ts';
 import { rfc3339, rfc3339Micro } from '../../base/time.ts';
 import { CONFIG_MAPS, EVENTS, STATEFUL_SETS } from '../../client/resources.ts';
@@ -277,7 +278,7 @@ export async function runChange(
     namespace,
     name,
     downtime: work.downtime,
-    risks: work.risks,
+    risks: textsOf(work.risks),
     steps: work.steps.map(({ run: _, ...step }) => step),
     profile: view.snapshot.profile?.name ?? null,
   };

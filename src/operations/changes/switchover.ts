@@ -1,3 +1,4 @@
+import { noted } from '../base/warning.ts';
 import { commandLine } from '../base/commands.ts';
 import { type OperationContext, OperationError } from '../base/context.ts';
 import type { Member } from '../base/facts/set-facts.ts';
@@ -130,7 +131,7 @@ export function planSwitchover(
   return {
     steps: [{ name: 'switchover', description, run: (run) => switchOver(run, from, to, outcome) }],
     downtime: 'switchover',
-    risks: ['open transactions fail, and clients have to reconnect'],
+    risks: noted('fact', ['open transactions fail, and clients have to reconnect']),
   };
 }
 

@@ -1,3 +1,4 @@
+import { noted } from '../base/warning.ts';
 import { metadataHostsOf } from '../backup/metadata-store.ts';
 import { commandLine } from '../base/commands.ts';
 import type { OperationContext } from '../base/context.ts';
@@ -182,14 +183,14 @@ async function plan(
   const { converter, sortOrder, finalizer } = upgradeOf(snapshot.profile?.name);
   const upkeep = {
     steps: [],
-    risks: ['put the new image in your manifests or Helm values too, and suspend any GitOps sync until then'],
+    risks: noted('next-step', ['put the new image in your manifests or Helm values too, and suspend any GitOps sync until then']),
   };
   if (isNewSeries && converter) return inSequence(await planMajor(run, view, options, series, converter), upkeep);
   if (options.pgdata !== undefined && image !== present)
     refuse('--pgdata applies only to a new major version of PostgreSQL');
   const finalizing = rules && series && options.finalize !== false ? planFinalizing(view, series, rules) : NO_WORK;
   if (begun === undefined && image === present)
-    return inSequence(finalizing, { steps: [], risks: finalizing.steps.map(() => FINAL) });
+    return inSequence(finalizing, { steps: [], risks: noted('fact', finalizing.steps.map(() => FINAL))});
   if (isNewSeries && !snapshot.profile?.votes) checkReplicasFirst(snapshot, series);
   const rebuildsIndexes =
     sortOrder !== undefined && (rollout.rebuildsIndexes === true || accepts(options, 'sort-order'));
@@ -217,7 +218,7 @@ async function plan(
     if (options.store !== false)
       run.context.warn('next-step', `a resumed upgrade takes no backup. The first run ${first}`);
     const risks = [wayBackRisk(isReversible, begun.backup !== undefined && !isPartial, rules)];
-    return { ...inSequence(rolling, { steps: [], risks }), back, target };
+    return { ...inSequence(rolling, { steps: [], risks: noted('fact', risks) }), back, target };
   }
   const isPrepared = isNewSeries && finalizer?.isPrerequisite;
   const work = inSequence(
@@ -232,7 +233,7 @@ async function plan(
     }),
     isPrepared ? planFinalizing(view, seriesOf(from.version, rules!)!, rules!) : NO_WORK,
     rolling,
-    { steps: [], risks: [wayBackRisk(isReversible, options.store !== false && !isPartial, rules)] },
+    { steps: [], risks: noted('fact', [wayBackRisk(isReversible, options.store !== false && !isPartial, rules)])},
     upkeep,
   );
   return { ...work, back, target };

@@ -1,5 +1,6 @@
 // Stops a member by eviction, so that disruption budgets and a DataPolicy also apply.
 
+import { noted } from '../../base/warning.ts';
 import { PODS } from '../../../client/resources.ts';
 import { StatusError } from '../../../schema/status.ts';
 import { OperationError, pause } from '../../base/context.ts';
@@ -179,7 +180,7 @@ export async function planStops(
   return {
     steps: [],
     downtime: downtimeOf(members, snapshot),
-    risks: [...(snapshot.profile === undefined ? [risk] : []), ...effects],
+    risks: [...noted('fact', snapshot.profile === undefined ? [risk] : []), ...effects],
     needs: [...permissions(pods, 'patch'), ...permissions({ ...pods, subresource: 'eviction' }, 'create')],
   };
 }

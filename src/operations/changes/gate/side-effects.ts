@@ -1,5 +1,6 @@
 // Finds the effects of restarting a member, other than the requested change.
 
+import { type Note, noted } from '../../base/warning.ts';
 import { claimNames, isReady, revisionLabel } from '../../base/facts/pod-facts.ts';
 import type { Member } from '../../base/facts/set-facts.ts';
 import type { StatefulSet } from '../../base/observed.ts';
@@ -102,19 +103,19 @@ export async function checkSideEffects(
   view: View,
   members: readonly Member[],
   intent: Intent,
-): Promise<readonly string[]> {
+): Promise<readonly Note[]> {
   return risksOf(run, await sideEffectsOf(run, view, members, intent));
 }
 
 /** Like `checkSideEffects`, for a repair. It replaces the members' data, so only their new pods matter. */
-export async function checkNewPods(run: Run, view: View, members: readonly Member[]): Promise<readonly string[]> {
+export async function checkNewPods(run: Run, view: View, members: readonly Member[]): Promise<readonly Note[]> {
   return risksOf(run, await obstaclesToPods(run, view.snapshot.facts.set, members));
 }
 
-function risksOf(run: Run, found: SideEffects): readonly string[] {
+function risksOf(run: Run, found: SideEffects): readonly Note[] {
   const objection = objectionTo(found);
   if (objection !== null && !accepts(run.options, 'side-effects')) refuse(objection);
-  return [...found.dangers, ...found.notes];
+  return [...noted('accepted', found.dangers), ...noted('fact', found.notes)];
 }
 
 /** Waits until restarting a member has no dangerous side effect. The plan's own check may be hours old by now. */

@@ -1,4 +1,5 @@
 // Restarts the members that were started with the old password.
+import { noted } from '../../base/warning.ts';
 import { PODS } from '../../../client/resources.ts';
 import { ENGINES } from '../../accounts/engines.ts';
 import { readSources } from '../../accounts/sources.ts';
@@ -73,9 +74,9 @@ async function planSet(run: Run, rotation: Rotation, view: View, hasBegun: boole
       }
     : await inSet(run, setName, () => planStops(run, view, stale));
   const policy = {
-    risks: [
+    risks: noted('fact', [
       'if the DataPolicy holds a member only because it cannot log in meanwhile, the command applies its rules and overrides it',
-    ],
+    ]),
     needs: permissions({ ...DATA_POLICIES, namespace }, 'patch'),
   };
   return inSequence(stops, { steps, ...(overrides && policy) });

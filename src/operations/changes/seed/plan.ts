@@ -1,5 +1,6 @@
 // Rebuilds a replica that cannot copy the data by itself: fills new volumes from the leader, and then swaps them in.
 
+import { noted } from '../../base/warning.ts';
 import { PODS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { failedTo } from '../../base/context.ts';
@@ -77,7 +78,7 @@ export async function planSeeding(run: Run, { snapshot }: View, seeding: Seeding
   const pods = { ...PODS, namespace: run.options.namespace };
   return {
     steps: [seed, rebuild, comparison(seeder, name)],
-    risks: [`the dump and the comparison each read all tables of ${leader.name}`, ...source.risks],
+    risks: noted('guarded', [`the dump and the comparison each read all tables of ${leader.name}`, ...source.risks]),
     needs: [...permissions(pods, 'create', 'delete'), ...permissions({ ...pods, subresource: 'exec' }, 'create')],
   };
 }

@@ -1,5 +1,6 @@
 // Finds out how a replica can be filled from its leader, and how it will then reach that leader.
 
+import { accepts, flagFor } from '../../custody/risks.ts';
 import { setNameOf } from '../../base/facts/owner.ts';
 import type { Member as Replica } from '../../base/facts/set-facts.ts';
 import type { MemberFacts } from '../../base/member-facts.ts';
@@ -105,10 +106,13 @@ export async function findSource(
   };
   const link = model === undefined ? await offered() : model === name ? own : await read(model);
   const login = `${valueIn(link, /_User$/)} at ${valueIn(link, /_Host$/)}`;
+  const isDelayed = report?.link?.known === true && report.link.value.delayed === true;
+  if (isDelayed && !accepts(run.options, 'side-effects'))
+    refuse(`${name} would lose its replication delay. To rebuild it and set that again, pass ${flagFor('side-effects')}`);
   const risks = [
     model !== name && `${name} will replicate as ${login}${model === undefined ? '' : `, like ${model}`}`,
     !answers && `${name} does not answer, so it loses the settings that it had persisted on its volume`,
-    report?.link?.known && report.link.value.delayed && `${name} loses its replication delay. Set it again afterwards`,
+    isDelayed && `${name} loses its replication delay. Set it again afterwards`,
     `${name} gets the accounts of ${leaderName}, and loses any that only it has`,
     ...survey.missing.map((each) => `the dump does not have ${each.name}: ${each.reason}`),
   ].flatMap((risk) => risk || []);

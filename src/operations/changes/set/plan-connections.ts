@@ -1,5 +1,7 @@
 // Refuses a manifest that would cut the members off from their clients, or from each other.
 
+import { configurationOf } from '../../workload/configuration.ts';
+import { noted } from '../../base/warning.ts';
 import { CONFIG_MAPS, NETWORK_POLICIES, SERVICES } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import type { Endpoint } from '../../base/facts/network-policies.ts';
@@ -64,22 +66,7 @@ async function planRoutes(run: Run, view: View, wanted: KubeObject, { services, 
     refuse(
       `${risks.join('; ')}. First make these objects match both the present and the new pods, for example by adding the new labels with "kubectl label pods" and then updating the selectors. To accept the outage instead, pass ${flagFor('broken-connections')}`,
     );
-  return { steps: [], downtime: 'all', risks };
-}
-
-/** The commands, variables and ConfigMaps of a pod or StatefulSet, as one text. Secrets are not read. */
-async function configurationOf({ context, options: { namespace } }: Run, object: KubeObject): Promise<string> {
-  const { containers, initContainers } = object.spec.template?.spec ?? object.spec;
-  const names = new Set(referencesOf(object).flatMap(({ kind, name }) => (kind === 'ConfigMap' ? name : [])));
-  const maps = await Promise.all(
-    [...names].map((name) =>
-      context.client
-        .get({ ...CONFIG_MAPS, namespace }, name)
-        .catch(nullIfMissing)
-        .catch(unlessForbidden),
-    ),
-  );
-  return JSON.stringify([containers, initContainers, maps.map((each) => each?.data)]).replace(/\\[nrt]/g, ' ');
+  return { steps: [], downtime: 'all', risks: noted('accepted', risks) };
 }
 
 /** Says what uses a DNS name that a member would lose with its governing Service. */
@@ -93,7 +80,7 @@ async function userOfOldName(run: Run, view: View, wanted: KubeObject, others: r
   // The members that have not restarted yet are clients of those that have.
   const members = podsOf(view).length > 1 ? podsOf(view).filter((pod) => hasOtherService(pod, wanted)) : [];
   for (const object of [wanted, ...members, ...others] as readonly KubeObject[]) {
-    const [name] = pattern.exec(await configurationOf(run, object)) ?? [];
+    const [name] = pattern.exec(await configurationOf(run.context, run.options.namespace, object)) ?? [];
     if (name !== undefined) return `${object === wanted ? 'the new manifest' : `pod ${nameOf(object)}`} uses ${name}`;
   }
   return undefined;
@@ -118,7 +105,7 @@ async function planNames(run: Run, view: View, wanted: KubeObject, { services, o
       `${user}, and a member loses that DNS name when it restarts with another serviceName. Keep serviceName ${subdomain}, or first switch to names that do not depend on it, such as a Service for each pod. To go ahead anyway, pass ${flagFor('broken-connections')}`,
     );
   const risk = "each member's DNS name changes, which breaks whatever has stored the old one";
-  return { steps: [], risks: [user === undefined ? risk : `${risk}: ${user}`] };
+  return { steps: [], risks: noted('accepted', [user === undefined ? risk : `${risk}: ${user}`])};
 }
 
 /**

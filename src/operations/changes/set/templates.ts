@@ -1,3 +1,4 @@
+import { noted } from '../../base/warning.ts';
 import { deepEqual } from '../../../base/json.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { reason } from '../../base/reason.ts';
@@ -54,11 +55,11 @@ export async function planTemplates(
   const description = `recreate sts/${nameOf(set)} with ${value} in the template ${listed(templates)}; its pods keep running`;
   return {
     steps: [{ name: 'recreate', description, run: (within) => replaceSet(within, change) }],
-    risks: [
+    risks: noted('next-step', [
       storage.size !== undefined && followsManifest(change(set))
         ? `set ${value} in your manifest or Helm values too. The former size, as in helm rollback, is accepted only by perdure up or an operator with growth.manifests=true. Elsewhere, pass --keep-template to keep rollbacks working`
         : `set ${value} in your manifest or Helm values too, or their next apply is rejected`,
-    ],
+    ]),
     needs: await permissionsToReplace(run),
   };
 }

@@ -1,5 +1,6 @@
 // Updates the existing pods of a recreated StatefulSet to match the new manifest.
 
+import { noted } from '../../base/warning.ts';
 import { deepEqual } from '../../../base/json.ts';
 import { PODS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
@@ -127,5 +128,5 @@ export async function planPods(run: Run, view: View, wanted: KubeObject): Promis
       (snapshot.facts.onDelete && wanted.spec.updateStrategy?.type !== 'OnDelete');
     throw error instanceof OperationError && isSplit && isResumed ? withSplitAdvice(error, run) : error;
   });
-  return inSequence(stops, { steps, risks: dropped });
+  return inSequence(stops, { steps, risks: noted('accepted', dropped)});
 }

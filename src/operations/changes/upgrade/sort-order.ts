@@ -1,6 +1,7 @@
 // Another image of the same major version may have another C library or ICU, which may sort text differently. The
 // indexes that were built in the former order would then miss rows, and accept duplicates.
 
+import { noted } from '../../base/warning.ts';
 import { PODS } from '../../../client/resources.ts';
 import { failedTo, OperationError } from '../../base/context.ts';
 import { create, removeHelper } from '../../custody/created.ts';
@@ -105,7 +106,7 @@ export const planReindexing = (order: SortOrder): Work => ({
       run: (run) => reindexPrimary(run, order),
     },
   ],
-  risks: [
+  risks: noted('accepted', [
     'until its indexes are rebuilt, a table may give wrong results and accept duplicates, and the rebuild locks it. Stop the clients first',
-  ],
+  ]),
 });

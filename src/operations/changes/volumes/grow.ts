@@ -1,4 +1,5 @@
 // Expands claims in place.
+import { noted } from '../../base/warning.ts';
 import { compareQuantity, quantityValue } from '../../../base/quantity.ts';
 import { PERSISTENT_VOLUME_CLAIMS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
@@ -149,9 +150,9 @@ export async function planGrowth(
   };
   return {
     steps: [{ name: 'expand', description: `expand ${listed(claims.map(nameOf))} to ${size}`, run: grow }],
-    risks: [
+    risks: noted('fallback', [
       'if a file system cannot grow while it is mounted, the members restart one at a time. A restart with side effects needs --accept side-effects',
-    ],
+    ]),
     needs: permissions(target, 'patch'),
   };
 }

@@ -1,3 +1,4 @@
+import { noted } from '../../base/warning.ts';
 import { PODS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import type { Member } from '../../base/facts/set-facts.ts';
@@ -109,7 +110,7 @@ export async function planMoves(
   return inSequence(await planStops(run, view, members, { getsVolumes: true, cure: { canRescue } }), {
     steps,
     volumeSets: relocations.length,
-    risks: [
+    risks: noted('fallback', [
       KEEPS_VOLUMES,
       ...suggestJob(run.context, requestedBytes(relocations.flatMap(({ claims }) => claims))),
       ...(relocations.some(({ isOffline }) => isOffline)
@@ -117,7 +118,7 @@ export async function planMoves(
         : []),
       ...[...new Set(waits.values())].map(offlineRisk),
       ...(asRoot ? [] : ["movers may not run as root here, so the workload's user will own all files"]),
-    ],
+    ]),
     needs: [...permissions(pods, 'create', 'delete'), ...permissions({ ...pods, subresource: 'exec' }, 'create')],
   });
 }

@@ -1,5 +1,6 @@
 // Chooses the claims that a change works on.
 
+import { noted } from '../../base/warning.ts';
 import type { SetFacts } from '../../base/facts/set-facts.ts';
 import { listed } from '../../base/text.ts';
 import { kindOf, templateNames, volumesOf } from '../../workload/volumes.ts';
@@ -48,4 +49,4 @@ export function checkUnshared({ members, name }: SetFacts, { named }: Selection)
 export const planManifests = ({ named }: Selection, value: string): Work =>
   named.length === 0
     ? NO_WORK
-    : { steps: [], risks: [`set ${value} in the manifest of ${listed(named)} too, or its next apply is rejected`] };
+    : { steps: [], risks: noted('next-step', [`set ${value} in the manifest of ${listed(named)} too, or its next apply is rejected`])};

@@ -29,7 +29,7 @@ it('warns if the profile cannot be determined', async () => {
   const context = {
     client: { get: fail, list: fail },
     signal: new AbortController().signal,
-    warn: (text) => warnings.push(text),
+    warn: (_kind, text) => warnings.push(text),
   };
   await examineReplicas(context, { set: snapshotOf({}).facts.set });
   expect(warnings.join()).toMatch(/not known.*timeout/);

@@ -3,7 +3,7 @@ import { warnOfStoppedReplicas } from './replica-sets.ts';
 
 async function warningsWhen(list) {
   const warnings = [];
-  await warnOfStoppedReplicas({ client: { list }, warn: (text) => warnings.push(String(text)) }, 'shop', 'db');
+  await warnOfStoppedReplicas({ client: { list }, warn: (_kind, text) => warnings.push(String(text)) }, 'shop', 'db');
   return warnings;
 }
 

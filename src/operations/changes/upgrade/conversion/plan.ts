@@ -1,5 +1,6 @@
 // Plans an upgrade to another major version, which cannot open the present data directory.
 
+import { noted } from '../../../base/warning.ts';
 import { CONFIG_MAPS, PODS } from '../../../../client/resources.ts';
 import { withPod } from '../../../backup/restore/isolation.ts';
 import { stopLoader } from '../../../backup/restore/load.ts';
@@ -246,10 +247,10 @@ export async function planMajor(
       downtime: 'all',
       volumeSets: 2,
       risks: [
-        ...risksOf(conversion.recipe, replicas.length),
+        ...noted('fact', risksOf(conversion.recipe, replicas.length)),
         ...risks,
-        ...room.risks,
-        ...suggestJob(run.context, requestedBytes(set.spec.volumeClaimTemplates ?? [])),
+        ...noted('fallback', room.risks),
+        ...noted('fact', suggestJob(run.context, requestedBytes(set.spec.volumeClaimTemplates ?? []))),
       ],
       needs,
     },
