@@ -15,6 +15,7 @@ import { crdsPage } from '../../tools/docs/crds.ts';
 import { databasesPage } from '../../tools/docs/databases.ts';
 import { policyReasonsPage } from '../../tools/docs/policy-reasons.ts';
 import { risksPage } from '../../tools/docs/risks.ts';
+import { warningsPage } from '../../tools/docs/warnings.ts';
 
 it.for([
   ['alert-coverage', alertCoveragePage],
@@ -25,6 +26,7 @@ it.for([
   ['databases', databasesPage],
   ['policy-reasons', policyReasonsPage],
   ['risks', risksPage],
+  ['warnings', warningsPage],
 ] as const)('docs/reference/%s.md is up to date; "npm run docs" regenerates it', async ([name, generate]) => {
   await expect(generate()).toMatchFileSnapshot(`../../docs/reference/${name}.md`);
 });

@@ -1,6 +1,5 @@
 // What all changes to a running StatefulSet have in common.
 
-import type { Note } from '../base/warning.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import type { PlannedStep } from '../base/context.ts';
 import { type Context, OperationError, type TransferPath } from '../base/context.ts';
@@ -8,6 +7,7 @@ import type { ActionStatus, Connection, DataCopy, PolicyStatus } from '../base/d
 import type { Member, SetFacts } from '../base/facts/set-facts.ts';
 import type { KnownData } from '../base/member-facts.ts';
 import { listed } from '../base/text.ts';
+import type { Note } from '../base/warning.ts';
 import type { Journal } from '../custody/journal.ts';
 import type { Standing } from '../custody/outcome.ts';
 import type { OperationRecord } from '../custody/record.ts';

@@ -1,6 +1,5 @@
 // `perdure migrate`: moves a database to other manifests, or into a server that something else manages.
 
-import { noted, textsOf } from '../base/warning.ts';
 import type { StatefulSet } from '../../api/generated/types/apps.ts';
 import { deepEqual } from '../../base/json.ts';
 import { DEPLOYMENTS, NAMESPACES, PODS, SECRETS, SERVICES, STATEFUL_SETS } from '../../client/resources.ts';
@@ -18,6 +17,7 @@ import {
 import { nullIfMissing } from '../base/reads.ts';
 import { requestedBytes, suggestJob } from '../base/running-job.ts';
 import { listed, shortened } from '../base/text.ts';
+import { noted, textsOf } from '../base/warning.ts';
 import { abandonedJournal, checkNoRival, type FoundJournal } from '../custody/journal.ts';
 import { checkNotMigrated, hasSameLayout, latestMigration, successorText } from '../custody/migration/sides.ts';
 import { whyNoRecordsFit } from '../custody/quota.ts';
@@ -52,7 +52,9 @@ const REHEARSE: PlannedStep = {
 };
 const RISKS = [
   ...noted('fact', ['all members stop together, whatever their disruption budget']),
-  ...noted('next-step', ['nothing may apply the old manifests again. Suspend automatic syncs, and apply the new ones afterwards']),
+  ...noted('next-step', [
+    'nothing may apply the old manifests again. Suspend automatic syncs, and apply the new ones afterwards',
+  ]),
   ...noted('guarded', ['the old volumes are kept. Going back to them leaves out all later writes']),
 ];
 

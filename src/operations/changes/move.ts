@@ -1,4 +1,3 @@
-import { noted } from '../base/warning.ts';
 import { NODES, STORAGE_CLASSES } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { commandLine } from '../base/commands.ts';
@@ -8,6 +7,7 @@ import { isDone } from '../base/facts/pod-facts.ts';
 import type { Node } from '../base/observed.ts';
 import { nullIfMissing } from '../base/reads.ts';
 import { listed } from '../base/text.ts';
+import { noted } from '../base/warning.ts';
 import { claimsIn, volumeOf } from '../custody/swap/rebind.ts';
 import { isClaimOf } from '../workload/claims.ts';
 import { nameOf } from '../workload/objects.ts';

@@ -1,8 +1,8 @@
-import { noted } from '../base/warning.ts';
 import { commandLine } from '../base/commands.ts';
 import type { OperationContext } from '../base/context.ts';
 import type { Member } from '../base/facts/set-facts.ts';
 import { listed } from '../base/text.ts';
+import { noted } from '../base/warning.ts';
 import { accepts, flagFor } from '../custody/risks.ts';
 import { bindingOf, successorOf } from '../custody/swap/bindings.ts';
 import { newSetId } from '../custody/swap/swap.ts';
@@ -135,7 +135,7 @@ async function plan(run: Run, view: View, options: RebuildOptions, earlier: Chan
   const load = `the pod's own start-up has to copy the data from ${leader}, as for a new replica. That puts load on ${leader}`;
   const copy = seeder
     ? await planSeeding(run, view, { seeder, member, templates, claims, judge: gate.judge, swapIn })
-    : { steps: [step], risks: noted('fact', [load])};
+    : { steps: [step], risks: noted('fact', [load]) };
   const risks = [
     ...(discard ? [`whatever only ${name} has will be missing from the database`] : []),
     `any damage in the files of ${leader} is copied too, so check its tables before you release the old volumes`,

@@ -1,4 +1,3 @@
-import { noted } from '../base/warning.ts';
 import { deepEqual } from '../../base/json.ts';
 import { compareQuantity } from '../../base/quantity.ts';
 import { STATEFUL_SETS } from '../../client/resources.ts';
@@ -7,6 +6,7 @@ import { commandLine } from '../base/commands.ts';
 import { contextOf, type OperationContext } from '../base/context.ts';
 import { RECREATING_ANNOTATION } from '../base/facts/operations.ts';
 import { listed } from '../base/text.ts';
+import { noted } from '../base/warning.ts';
 import { accepts, flagFor } from '../custody/risks.ts';
 import { claimsIn } from '../custody/swap/rebind.ts';
 import { dataImage } from '../policy/snapshot.ts';
@@ -85,7 +85,7 @@ async function planClaims(run: Run, view: View, wanted: KubeObject): Promise<Wor
     );
     const risks =
       other.length > 0
-        ? [`${listed(other.map(nameOf))} will differ from the template until you run perdure move or perdure resize`]
+        ? [`${listed(other.map(nameOf))} will keep their size and class until you run perdure move or perdure resize`]
         : [];
     parts.push(await planGrowth(run, view, small, size), { steps: [], risks: noted('next-step', risks) });
   }
@@ -139,7 +139,11 @@ async function plan(run: Run, view: View, options: RecreateOptions, earlier?: Ch
     await planClaims(run, view, wanted),
     connections,
     { steps: checks },
-    { steps: deepEqual(change(set).spec, set.spec) ? [] : [replace], risks: noted('fact', risks), needs: await permissionsToReplace(run) },
+    {
+      steps: deepEqual(change(set).spec, set.spec) ? [] : [replace],
+      risks: noted('fact', risks),
+      needs: await permissionsToReplace(run),
+    },
     pods,
     { steps: isHeld || isMarked ? [resume] : [] },
   );

@@ -1,9 +1,9 @@
-import { noted } from '../base/warning.ts';
 import { canonicalQuantity, compareQuantity, quantityValue } from '../../base/quantity.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { commandLine } from '../base/commands.ts';
 import type { OperationContext } from '../base/context.ts';
 import { unlessForbidden } from '../base/reads.ts';
+import { noted } from '../base/warning.ts';
 import { classOf } from '../custody/swap/preflight.ts';
 import { claimsIn } from '../custody/swap/rebind.ts';
 import { isClaimOf } from '../workload/claims.ts';
@@ -82,7 +82,7 @@ async function plan(run: Run, view: View, options: ResizeOptions): Promise<Work>
     await planGrowth(run, view, growing, size),
     await planMoves(run, view, moving, options, `a ${options.move ? 'new' : 'smaller'} volume of ${size}`),
     options.keepTemplate
-      ? { steps: [], risks: noted('next-step', templates.map(keptTemplate))}
+      ? { steps: [], risks: noted('next-step', templates.map(keptTemplate)) }
       : await planTemplates(run, view, templates, { size }),
     growing.length + moving.length > 0 ? planManifests(selection, size) : NO_WORK,
     // An expansion needs no healthy members, because it may be the fix for a full disk.

@@ -1,4 +1,3 @@
-import { noted } from '../base/warning.ts';
 import { nameSuffix, type Random } from '../../base/random.ts';
 import { PODS } from '../../client/resources.ts';
 import { ENGINES } from '../accounts/engines.ts';
@@ -9,6 +8,7 @@ import { isSameKey, keyText, readSources } from '../accounts/sources.ts';
 import { commandLine } from '../base/commands.ts';
 import { type OperationContext, OperationError } from '../base/context.ts';
 import { listed, namesOf } from '../base/text.ts';
+import { noted } from '../base/warning.ts';
 import { recover } from '../custody/recover.ts';
 import { refuseUnlessAccepted } from '../custody/risks.ts';
 import { annotationAdvice } from '../members/recognize.ts';
@@ -326,7 +326,10 @@ async function plan(run: Run, view: View, options: RotateOptions, earlier: Chang
     published ? NO_WORK : change,
     planClients(guarded, { ...rotation, published }, consumers, options),
     keepOld
-      ? { steps: [], risks: noted('next-step', [`the old password stays ${validity}. To finish: ${finishing(run, rotation)}`])}
+      ? {
+          steps: [],
+          risks: noted('next-step', [`the old password stays ${validity}. To finish: ${finishing(run, rotation)}`]),
+        }
       : finish,
   );
   const begin = inSequence(
@@ -342,7 +345,10 @@ async function plan(run: Run, view: View, options: RotateOptions, earlier: Chang
     reverses ? step('reverse', `exchange the old and the new password in ${stored}`, updateRecord) : NO_WORK,
     {
       steps: [],
-      risks: noted('fact', repair ? [`the database rejects the password in ${key}, which may have been overwritten`] : []),
+      risks: noted(
+        'fact',
+        repair ? [`${key} does not have the database's password, and gets it back first`] : [],
+      ),
     },
   );
   return inSequence(begin, {

@@ -2,7 +2,6 @@
 // step, and then plans the remaining work. No list of finished steps is kept, because a plan follows from the cluster's
 // state alone.
 
-import { textsOf } from '../base/warning.ts';
 import { nameSuffix } from '../../base/random.ts';
 import { rfc3339, rfc3339Micro } from '../../base/time.ts';
 import { CONFIG_MAPS, EVENTS, STATEFUL_SETS } from '../../client/resources.ts';
@@ -16,6 +15,7 @@ import {
   uncancellable,
 } from '../base/context.ts';
 import { shortened } from '../base/text.ts';
+import { textsOf } from '../base/warning.ts';
 import { abandonedJournal, checkNoRival, type FoundJournal, Journal, type JournalKey } from '../custody/journal.ts';
 import { merged } from '../custody/losses.ts';
 import { whyNoRecordsFit } from '../custody/quota.ts';

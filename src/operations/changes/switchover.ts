@@ -1,7 +1,7 @@
-import { noted } from '../base/warning.ts';
 import { commandLine } from '../base/commands.ts';
 import { type OperationContext, OperationError } from '../base/context.ts';
 import type { Member } from '../base/facts/set-facts.ts';
+import { noted } from '../base/warning.ts';
 import { restartOf } from '../databases/day-two.ts';
 import { isPartlyReadOnly, whyNotWritable } from '../members/health.ts';
 import { failoverManagerOf } from '../members/recognize.ts';

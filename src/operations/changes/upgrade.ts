@@ -1,9 +1,9 @@
-import { noted } from '../base/warning.ts';
 import { metadataHostsOf } from '../backup/metadata-store.ts';
 import { commandLine } from '../base/commands.ts';
 import type { OperationContext } from '../base/context.ts';
 import type { Rollout } from '../base/facts/unfinished-upgrade.ts';
 import { shellQuote } from '../base/text.ts';
+import { noted } from '../base/warning.ts';
 import { accepts } from '../custody/risks.ts';
 import { backupMethodOf } from '../databases/backup-methods.ts';
 import { rulesOf, upgradeOf } from '../databases/day-two.ts';
@@ -183,14 +183,22 @@ async function plan(
   const { converter, sortOrder, finalizer } = upgradeOf(snapshot.profile?.name);
   const upkeep = {
     steps: [],
-    risks: noted('next-step', ['put the new image in your manifests or Helm values too, and suspend any GitOps sync until then']),
+    risks: noted('next-step', [
+      'put the new image in your manifests or Helm values too, and suspend any GitOps sync until then',
+    ]),
   };
   if (isNewSeries && converter) return inSequence(await planMajor(run, view, options, series, converter), upkeep);
   if (options.pgdata !== undefined && image !== present)
     refuse('--pgdata applies only to a new major version of PostgreSQL');
   const finalizing = rules && series && options.finalize !== false ? planFinalizing(view, series, rules) : NO_WORK;
   if (begun === undefined && image === present)
-    return inSequence(finalizing, { steps: [], risks: noted('fact', finalizing.steps.map(() => FINAL))});
+    return inSequence(finalizing, {
+      steps: [],
+      risks: noted(
+        'fact',
+        finalizing.steps.map(() => FINAL),
+      ),
+    });
   if (isNewSeries && !snapshot.profile?.votes) checkReplicasFirst(snapshot, series);
   const rebuildsIndexes =
     sortOrder !== undefined && (rollout.rebuildsIndexes === true || accepts(options, 'sort-order'));
@@ -233,7 +241,7 @@ async function plan(
     }),
     isPrepared ? planFinalizing(view, seriesOf(from.version, rules!)!, rules!) : NO_WORK,
     rolling,
-    { steps: [], risks: noted('fact', [wayBackRisk(isReversible, options.store !== false && !isPartial, rules)])},
+    { steps: [], risks: noted('fact', [wayBackRisk(isReversible, options.store !== false && !isPartial, rules)]) },
     upkeep,
   );
   return { ...work, back, target };

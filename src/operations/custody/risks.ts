@@ -111,8 +111,8 @@ export const RISKS = {
     commands: '`restore --protect`',
   },
   'open-network': {
-    harm: 'A restored database is reachable by clients that could not reach its source, or can connect to what its source uses.',
-    commands: '`restore`',
+    harm: 'A restored or migrated database is reachable by clients that could not reach its source, or can connect to what its source uses.',
+    commands: '`restore`, `migrate`',
   },
   'other-data': {
     harm: 'A restore may give you older, fewer or other data than you asked for.',

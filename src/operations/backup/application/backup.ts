@@ -153,7 +153,7 @@ async function saveSharedClaims(context: Context, parts: readonly SavedPart[], o
     try {
       copies.push({ ...part, backup: await saveClaims(context, workload, { ...order, name, savedClaims }, 'backup') });
       context.warn(
-        'next-step',
+        'guarded',
         `a restore of the application leaves out ${what}. They are saved separately: perdure restore ${shellQuote(order.destination.store.address(name))} --path PATH --to DIRECTORY`,
       );
     } catch (error) {

@@ -1,12 +1,12 @@
 // Stops a member by eviction, so that disruption budgets and a DataPolicy also apply.
 
-import { noted } from '../../base/warning.ts';
 import { PODS } from '../../../client/resources.ts';
 import { StatusError } from '../../../schema/status.ts';
 import { OperationError, pause } from '../../base/context.ts';
 import type { Member } from '../../base/facts/set-facts.ts';
 import type { Pod } from '../../base/observed.ts';
 import type { Reason } from '../../base/reason.ts';
+import { noted } from '../../base/warning.ts';
 import { failOnLoss, type MemberStop, needsSaving, prepareStop } from '../../custody/clean-stop.ts';
 import { evictPod } from '../../custody/effects.ts';
 import { underLock } from '../../custody/permits.ts';

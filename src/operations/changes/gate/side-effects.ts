@@ -1,9 +1,9 @@
 // Finds the effects of restarting a member, other than the requested change.
 
-import { type Note, noted } from '../../base/warning.ts';
 import { claimNames, isReady, revisionLabel } from '../../base/facts/pod-facts.ts';
 import type { Member } from '../../base/facts/set-facts.ts';
 import type { StatefulSet } from '../../base/observed.ts';
+import { type Note, noted } from '../../base/warning.ts';
 import { accepts, flagFor } from '../../custody/risks.ts';
 import type { SideEffects } from '../../databases/restart/driver.ts';
 import { responds } from '../../members/verdicts.ts';

@@ -55,7 +55,8 @@ export async function checkReachable(
   const { namespace } = run.options;
   const list = await context.client.list<KubeObject>({ ...NETWORK_POLICIES, namespace }).catch(unlessForbidden);
   if (list === null) {
-    const unknown = 'you may not list NetworkPolicies, so it is not known whether they let clients reach the new server';
+    const unknown =
+      'you may not list NetworkPolicies, so it is not known whether they let clients reach the new server';
     return accepted(run, 'broken-connections', unknown, 'Get that permission');
   }
   const policies = [...list.items, ...added.filter(({ kind }) => kind === 'NetworkPolicy')];
@@ -92,7 +93,9 @@ export async function planServices(
   { parts: own, objects }: Pick<Destination, 'parts' | 'objects'>,
   external?: Backend,
 ): Promise<{ readonly risks: readonly string[]; readonly waitsForProbes: boolean }> {
-  const services = (await liveBelongings(run.context, run.options.namespace, source.parts)).filter(({ kind }) => kind === 'Service');
+  const services = (await liveBelongings(run.context, run.options.namespace, source.parts)).filter(
+    ({ kind }) => kind === 'Service',
+  );
   const isReplaced = (service: KubeObject): boolean => objects.map(keyOfObject).includes(keyOfObject(service));
   const aliases = services.filter(
     (each) => !isReplaced(each) && aliasSpec(each, { own, replaces: source.parts }, external),

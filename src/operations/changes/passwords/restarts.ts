@@ -1,10 +1,11 @@
 // Restarts the members that were started with the old password.
-import { noted } from '../../base/warning.ts';
+
 import { PODS } from '../../../client/resources.ts';
 import { ENGINES } from '../../accounts/engines.ts';
 import { readSources } from '../../accounts/sources.ts';
 import { DATA_POLICIES } from '../../base/data-policy.ts';
 import type { Member } from '../../base/facts/set-facts.ts';
+import { noted } from '../../base/warning.ts';
 import { containerFor } from '../../members/index.ts';
 import { leadersOf } from '../../policy/snapshot.ts';
 import { permissions } from '../../workload/permissions.ts';
@@ -75,7 +76,7 @@ async function planSet(run: Run, rotation: Rotation, view: View, hasBegun: boole
     : await inSet(run, setName, () => planStops(run, view, stale));
   const policy = {
     risks: noted('fact', [
-      'if the DataPolicy holds a member only because it cannot log in meanwhile, the command applies its rules and overrides it',
+      'if the DataPolicy holds a member only because its own login fails meanwhile, the command applies its rules and overrides it',
     ]),
     needs: permissions({ ...DATA_POLICIES, namespace }, 'patch'),
   };

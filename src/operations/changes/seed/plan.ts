@@ -1,12 +1,12 @@
 // Rebuilds a replica that cannot copy the data by itself: fills new volumes from the leader, and then swaps them in.
 
-import { noted } from '../../base/warning.ts';
 import { PODS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { failedTo } from '../../base/context.ts';
 import type { Member } from '../../base/facts/set-facts.ts';
 import { reason } from '../../base/reason.ts';
 import { listed } from '../../base/text.ts';
+import { noted } from '../../base/warning.ts';
 import type { Seeder } from '../../databases/restart/seeder.ts';
 import { leadersOf } from '../../policy/snapshot.ts';
 import { nameOf } from '../../workload/objects.ts';

@@ -1,11 +1,11 @@
 // Finds out how a replica can be filled from its leader, and how it will then reach that leader.
 
-import { accepts, flagFor } from '../../custody/risks.ts';
 import { setNameOf } from '../../base/facts/owner.ts';
 import type { Member as Replica } from '../../base/facts/set-facts.ts';
 import type { MemberFacts } from '../../base/member-facts.ts';
 import type { StatefulSet } from '../../base/observed.ts';
 import { listed, shortened } from '../../base/text.ts';
+import { accepts, flagFor } from '../../custody/risks.ts';
 import type { Seeder, Settings } from '../../databases/restart/seeder.ts';
 import { containerFor } from '../../members/index.ts';
 import { responds } from '../../members/verdicts.ts';
@@ -108,7 +108,9 @@ export async function findSource(
   const login = `${valueIn(link, /_User$/)} at ${valueIn(link, /_Host$/)}`;
   const isDelayed = report?.link?.known === true && report.link.value.delayed === true;
   if (isDelayed && !accepts(run.options, 'side-effects'))
-    refuse(`${name} would lose its replication delay. To rebuild it and set that again, pass ${flagFor('side-effects')}`);
+    refuse(
+      `${name} would lose its replication delay. To rebuild it and set that again, pass ${flagFor('side-effects')}`,
+    );
   const risks = [
     model !== name && `${name} will replicate as ${login}${model === undefined ? '' : `, like ${model}`}`,
     !answers && `${name} does not answer, so it loses the settings that it had persisted on its volume`,

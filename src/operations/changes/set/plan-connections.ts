@@ -1,16 +1,15 @@
 // Refuses a manifest that would cut the members off from their clients, or from each other.
 
-import { configurationOf } from '../../workload/configuration.ts';
-import { noted } from '../../base/warning.ts';
-import { CONFIG_MAPS, NETWORK_POLICIES, SERVICES } from '../../../client/resources.ts';
+import { NETWORK_POLICIES, SERVICES } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import type { Endpoint } from '../../base/facts/network-policies.ts';
 import { isDone } from '../../base/facts/pod-facts.ts';
-import { referencesOf } from '../../base/facts/references.ts';
 import { selects } from '../../base/facts/selects.ts';
 import type { Pod } from '../../base/observed.ts';
-import { nullIfMissing, readAll, unlessForbidden } from '../../base/reads.ts';
+import { readAll, unlessForbidden } from '../../base/reads.ts';
+import { noted } from '../../base/warning.ts';
 import { accepts, flagFor, refuseUnlessAccepted } from '../../custody/risks.ts';
+import { configurationOf } from '../../workload/configuration.ts';
 import { nameOf } from '../../workload/objects.ts';
 import { inSequence, NO_WORK, type Run, refuse, type Work } from '../change.ts';
 import type { View } from '../gate/view.ts';
@@ -105,7 +104,7 @@ async function planNames(run: Run, view: View, wanted: KubeObject, { services, o
       `${user}, and a member loses that DNS name when it restarts with another serviceName. Keep serviceName ${subdomain}, or first switch to names that do not depend on it, such as a Service for each pod. To go ahead anyway, pass ${flagFor('broken-connections')}`,
     );
   const risk = "each member's DNS name changes, which breaks whatever has stored the old one";
-  return { steps: [], risks: noted('accepted', [user === undefined ? risk : `${risk}: ${user}`])};
+  return { steps: [], risks: noted('accepted', [user === undefined ? risk : `${risk}: ${user}`]) };
 }
 
 /**

@@ -1,8 +1,8 @@
-import { noted } from '../../base/warning.ts';
 import { deepEqual } from '../../../base/json.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { reason } from '../../base/reason.ts';
 import { listed } from '../../base/text.ts';
+import { noted } from '../../base/warning.ts';
 import { nameOf } from '../../workload/objects.ts';
 import { NO_WORK, type Run, type Work } from '../change.ts';
 import { whyBusy } from '../gate/judge.ts';

@@ -1,6 +1,5 @@
 // Updates the existing pods of a recreated StatefulSet to match the new manifest.
 
-import { noted } from '../../base/warning.ts';
 import { deepEqual } from '../../../base/json.ts';
 import { PODS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
@@ -10,6 +9,7 @@ import { REVISION_LABEL, revisionLabel } from '../../base/facts/pod-facts.ts';
 import type { Member } from '../../base/facts/set-facts.ts';
 import { nullIfMissing } from '../../base/reads.ts';
 import { listed } from '../../base/text.ts';
+import { noted } from '../../base/warning.ts';
 import { accepts, flagFor } from '../../custody/risks.ts';
 import { whySplit } from '../../members/health.ts';
 import { detached, restoreManagers, typed } from '../../workload/objects.ts';
@@ -128,5 +128,5 @@ export async function planPods(run: Run, view: View, wanted: KubeObject): Promis
       (snapshot.facts.onDelete && wanted.spec.updateStrategy?.type !== 'OnDelete');
     throw error instanceof OperationError && isSplit && isResumed ? withSplitAdvice(error, run) : error;
   });
-  return inSequence(stops, { steps, risks: noted('accepted', dropped)});
+  return inSequence(stops, { steps, risks: noted('accepted', dropped) });
 }

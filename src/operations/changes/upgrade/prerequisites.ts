@@ -1,7 +1,7 @@
 // Checks the conditions that a database's vendor sets for an upgrade. One that cannot be checked does not count as met.
 
-import { noted } from '../../base/warning.ts';
 import { shortened } from '../../base/text.ts';
+import { noted } from '../../base/warning.ts';
 import { type Acceptance, accepts, flagFor } from '../../custody/risks.ts';
 import { upgradeOf } from '../../databases/day-two.ts';
 import { whyImageCannotTakeOver } from '../../databases/image-change.ts';
@@ -59,6 +59,9 @@ export async function planPrerequisites(
   };
   return {
     steps: [],
-    risks: noted('accepted', await checkPrerequisites(upgradeOf(profile?.name), { from, to, members }, evidence, run.options)),
+    risks: noted(
+      'accepted',
+      await checkPrerequisites(upgradeOf(profile?.name), { from, to, members }, evidence, run.options),
+    ),
   };
 }

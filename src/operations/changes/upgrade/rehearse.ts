@@ -1,7 +1,6 @@
 // Backs a workload up, and rehearses its upgrade on a temporary copy. The rehearsal runs as a restore test: the old
 // image loads the backup, and the new image then starts on the loaded data.
 
-import { noted } from '../../base/warning.ts';
 import { NAMESPACES, SECRETS, STATEFUL_SETS } from '../../../client/resources.ts';
 import { backup } from '../../backup/backup.ts';
 import { Execution } from '../../backup/restore/execution.ts';
@@ -13,7 +12,7 @@ import type { Step as RestoreStep } from '../../backup/restore/steps.ts';
 import type { BackupStore } from '../../backup/stores/store.ts';
 import { type Context, failedTo, forward, OperationError, type Progress } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';
-import { isHarm } from '../../base/warning.ts';
+import { isHarm, noted } from '../../base/warning.ts';
 import { refuseUnlessAccepted } from '../../custody/risks.ts';
 import { backupMethodOf } from '../../databases/backup-methods.ts';
 import { storesPeers } from '../../databases/file-copies.ts';
@@ -144,7 +143,7 @@ export function planSafeguards(
   rehearsal: Rehearsal,
 ): Work {
   const { namespace, name, store } = options;
-  if (store === false) return { steps: [], risks: noted('accepted', ['there is no backup and no rehearsal'])};
+  if (store === false) return { steps: [], risks: noted('accepted', ['there is no backup and no rehearsal']) };
   const unchanged = `sts/${name} was not changed`;
   const save = backupStep(store, options, unchanged);
   const method = backupMethodOf(profile);
@@ -152,14 +151,18 @@ export function planSafeguards(
   if (partial !== undefined)
     return {
       steps: [save],
-      risks: noted('fallback', [`the backup has only ${partial.has} and no ${partial.lacks}, and there is no rehearsal`]),
+      risks: noted('fallback', [
+        `the backup has only ${partial.has} and no ${partial.lacks}, and there is no rehearsal`,
+      ]),
     };
   if (options.rehearsal === false || method?.needsAllMembers('test'))
-    return { steps: [save], risks: noted('accepted', ['there is no rehearsal, and the backup is not tested'])};
+    return { steps: [save], risks: noted('accepted', ['there is no rehearsal, and the backup is not tested']) };
   if (method === undefined && storesPeers(typed(set), profile))
     return {
       steps: [save],
-      risks: noted('fallback', ["there is no rehearsal, because a copy of the files could join this database's members"]),
+      risks: noted('fallback', [
+        "there is no rehearsal, because a copy of the files could join this database's members",
+      ]),
     };
   const test: Step = {
     name: 'rehearse',

@@ -1,12 +1,12 @@
 // Upgrades one member at a time, under the `OnDelete` update strategy. give-up.ts decides what a failure leaves.
 
-import { noted } from '../../base/warning.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { OperationError } from '../../base/context.ts';
 import type { ActionStatus } from '../../base/data-policy.ts';
 import { UPGRADE_ANNOTATION } from '../../base/facts/unfinished-upgrade.ts';
 import { nullIfMissing } from '../../base/reads.ts';
 import { listed } from '../../base/text.ts';
+import { noted } from '../../base/warning.ts';
 import { upgradeOf } from '../../databases/day-two.ts';
 import { compare, isFormatOf, type ReleaseRules, seriesOf, versionIn } from '../../databases/upgrade-paths.ts';
 import { hasAction } from '../../members/query.ts';
@@ -167,13 +167,13 @@ export function planFinalizing({ snapshot }: View, series: string, rules: Releas
     compare(series, rules.formatSince.series) < 0 &&
     snapshot.data?.members.every(({ format }) => format === null)
   )
-    return { steps: [], risks: noted('fallback', ['the members report no format, so the upgrade is not finalized'])};
+    return { steps: [], risks: noted('fallback', ['the members report no format, so the upgrade is not finalized']) };
   const own = snapshot.facts.members.map(({ name }) => name);
   const other = snapshot.data?.members.find(
     ({ name, version }) => !own.includes(name) && seriesOf(version, rules) !== series,
   );
   if (other !== undefined)
-    return { steps: [], risks: noted('fact', [`the upgrade is finalized with that of ${other.name}'s StatefulSet`])};
+    return { steps: [], risks: noted('fact', [`the upgrade is finalized with that of ${other.name}'s StatefulSet`]) };
   return { steps: [{ name: 'finalize', description, run: (run) => finalizeAll(run, series, rules) }] };
 }
 

@@ -1,9 +1,9 @@
 // Another image of the same major version may have another C library or ICU, which may sort text differently. The
 // indexes that were built in the former order would then miss rows, and accept duplicates.
 
-import { noted } from '../../base/warning.ts';
 import { PODS } from '../../../client/resources.ts';
 import { failedTo, OperationError } from '../../base/context.ts';
+import { noted } from '../../base/warning.ts';
 import { create, removeHelper } from '../../custody/created.ts';
 import { flagFor } from '../../custody/risks.ts';
 import type { SortOrder } from '../../databases/upgrade-driver.ts';

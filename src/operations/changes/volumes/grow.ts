@@ -1,10 +1,11 @@
 // Expands claims in place.
-import { noted } from '../../base/warning.ts';
+
 import { compareQuantity, quantityValue } from '../../../base/quantity.ts';
 import { PERSISTENT_VOLUME_CLAIMS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { OperationError } from '../../base/context.ts';
 import { detail, listed } from '../../base/text.ts';
+import { noted } from '../../base/warning.ts';
 import { latestEvent } from '../../workload/latest-event.ts';
 import { nameOf } from '../../workload/objects.ts';
 import { permissions } from '../../workload/permissions.ts';

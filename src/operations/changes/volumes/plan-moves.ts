@@ -1,9 +1,9 @@
-import { noted } from '../../base/warning.ts';
 import { PODS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import type { Member } from '../../base/facts/set-facts.ts';
 import { requestedBytes, suggestJob } from '../../base/running-job.ts';
 import { listed } from '../../base/text.ts';
+import { noted } from '../../base/warning.ts';
 import { successorOf } from '../../custody/swap/bindings.ts';
 import { setsIn } from '../../custody/swap/volume-set.ts';
 import { Movers } from '../../movers/mover.ts';

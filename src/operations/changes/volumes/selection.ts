@@ -1,8 +1,8 @@
 // Chooses the claims that a change works on.
 
-import { noted } from '../../base/warning.ts';
 import type { SetFacts } from '../../base/facts/set-facts.ts';
 import { listed } from '../../base/text.ts';
+import { noted } from '../../base/warning.ts';
 import { kindOf, templateNames, volumesOf } from '../../workload/volumes.ts';
 import { NO_WORK, refuse, type Work } from '../change.ts';
 
@@ -49,4 +49,9 @@ export function checkUnshared({ members, name }: SetFacts, { named }: Selection)
 export const planManifests = ({ named }: Selection, value: string): Work =>
   named.length === 0
     ? NO_WORK
-    : { steps: [], risks: noted('next-step', [`set ${value} in the manifest of ${listed(named)} too, or its next apply is rejected`])};
+    : {
+        steps: [],
+        risks: noted('next-step', [
+          `set ${value} in the manifest of ${listed(named)} too, or its next apply is rejected`,
+        ]),
+      };

@@ -139,8 +139,11 @@ export async function stopWorkload(
   await disownClaims(context, namespace, workload);
   const policy = !isDeployment(set) && { persistentVolumeClaimRetentionPolicy: RETAIN };
   const losses: string[] = [];
-  const onLoss: (loss: string) => void = needsData ? (loss) => losses.push(loss) : context.warn;
-  const followStop = await saveMembers(context, set, onLoss);
+  const followStop = await saveMembers(context, set, (loss) => {
+    if (needsData) losses.push(loss);
+    else if (context.accepted?.includes('volatile-data')) context.warn('accepted', loss);
+    else context.harm('lost-data', loss);
+  });
   const stopped = await scaleToZero(
     context,
     addressOf(workload, namespace),

@@ -16,12 +16,12 @@ export async function whyCordoned(
   volumes: readonly (KubeObject | null)[],
 ): Promise<string | null> {
   const all = await client.list<KubeObject>(NODES).catch(unlessForbidden);
-  if (all === null) warn('you may not list nodes, so it is not known whether one accepts a new pod');
+  if (all === null) warn('fallback', 'you may not list nodes, so it is not known whether one accepts a new pod');
   const nodes = nodesWithin(affinitiesOf(volumes), all?.items ?? []);
   const cordoned = nodes.filter(({ spec }) => spec?.unschedulable);
   if (cordoned.length === 0 || tolerates(pod, CORDON)) return null;
   const [{ name }, needed] = [pod.metadata, `a cordoned node (${listed(namesOf(cordoned))})`];
   if (cordoned.length === nodes.length) return `${name} could not start again, because its volumes need ${needed}`;
-  if (volumes.includes(null)) warn(`a volume of ${name} cannot be read, so it is not known whether it needs ${needed}`);
+  if (volumes.includes(null)) warn('fallback', `a volume of ${name} cannot be read, so it is not known whether it needs ${needed}`);
   return null;
 }

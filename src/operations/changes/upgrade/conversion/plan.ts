@@ -1,6 +1,5 @@
 // Plans an upgrade to another major version, which cannot open the present data directory.
 
-import { noted } from '../../../base/warning.ts';
 import { CONFIG_MAPS, PODS } from '../../../../client/resources.ts';
 import { withPod } from '../../../backup/restore/isolation.ts';
 import { stopLoader } from '../../../backup/restore/load.ts';
@@ -10,6 +9,7 @@ import type { StatefulSet } from '../../../base/observed.ts';
 import { nullIfMissing } from '../../../base/reads.ts';
 import { requestedBytes, suggestJob } from '../../../base/running-job.ts';
 import { listed } from '../../../base/text.ts';
+import { noted } from '../../../base/warning.ts';
 import { record } from '../../../custody/custodian.ts';
 import { advanced } from '../../../custody/decide.ts';
 import { accepts } from '../../../custody/risks.ts';

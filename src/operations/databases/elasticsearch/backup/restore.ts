@@ -55,7 +55,7 @@ async function begin({ index, note }: Access, api: Api): Promise<void> {
     throw new OperationError(
       `a client has created ${listed(plan.by)} in the new cluster. Stop the clients, delete those indices, and restore again`,
     );
-  if (plan.skipped.length > 0) note(`not restored, because the new cluster has its own: ${listed(plan.skipped, 10)}`);
+  if (plan.skipped.length > 0) note(`the new cluster keeps its own: ${listed(plan.skipped, 10)}`);
   await overrideRestrictions(api);
   await api.call('POST', `_snapshot/${REPOSITORY}/${name}/_restore`, {
     ...plan.request,

@@ -55,7 +55,7 @@ export async function findRouters(access: ClusterAccess): Promise<readonly [Rout
       failures.join('; ') ||
         `no StatefulSet in this namespace runs a mongos that knows the pods of sts/${name} by name`,
     );
-  for (const failure of failures) access.warn('next-step', `${failure}. That StatefulSet is not saved`);
+  for (const failure of failures) access.harm('wrong-result', `${failure}. That StatefulSet is not saved`);
   return [own, ...routers.filter((each) => each !== own && each.id === own.id)];
 }
 

@@ -64,9 +64,8 @@ export async function restore(access: Access): Promise<void> {
       `${router} is not connected to the restored config servers, so nothing was loaded. Check its --configdb`,
     );
   if (expiring.length > 0)
-    access.warn(
-      'next-step',
-      `MongoDB deletes expired documents from ${listed(expiring)}, so those counts are not verified. To keep them, set the shards' parameter ttlMonitorEnabled to false before a restore`,
+    access.note(
+      `documents in ${listed(expiring)} expire as they would have in the source, so those counts are not compared. To keep them, set the shards' parameter ttlMonitorEnabled to false before a restore`,
     );
   access.progress('loading the collections');
   await access.feed(DUMP_FILE, router, LOAD, { request: JSON.stringify(request) });
