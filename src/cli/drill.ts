@@ -179,7 +179,9 @@ async function run(flags: DrillFlags): Promise<void> {
     const context = contextOf({ ...progress, client: cluster.client });
     // Keep the drill's result even if the cleanup fails. The next drill removes any leftovers.
     return drill(context, cluster, options).finally(() =>
-      cluster.stop().catch(({ message }: Error) => context.warn('left-behind', `cannot remove the throwaway cluster: ${message}`)),
+      cluster
+        .stop()
+        .catch(({ message }: Error) => context.warn('left-behind', `cannot remove the throwaway cluster: ${message}`)),
     );
   });
   await print(report, flags);

@@ -43,7 +43,11 @@ export async function withProgress<T>(
   };
   const cancel = (): void => {
     stopListening();
-    display.show({ kind: 'warning', category: 'unfinished', message: 'interrupted; cleaning up. A second Ctrl-C leaves that to the next run' });
+    display.show({
+      kind: 'warning',
+      category: 'unfinished',
+      message: 'interrupted; cleaning up. A second Ctrl-C leaves that to the next run',
+    });
     cancelled.abort(new UserError('interrupted'));
   };
   for (const signal of SIGNALS) process.on(signal, cancel);

@@ -20,6 +20,7 @@ export { planRetention } from './backup/retention/dry-run.ts';
 export type { SourceOptions } from './backup/source.ts';
 export type { BackupStore, Draft } from './backup/stores/store.ts';
 export { type OperationContext, OperationError, type Progress } from './base/context.ts';
+export { type HarmKind, isHarm, type WarningKind } from './base/warning.ts';
 export type { ChangeOptions, ChangePlan, ChangeResult } from './changes/change.ts';
 export { type ListedVolume, listVolumes } from './changes/list-volumes.ts';
 export type { MigrateOptions, MigrateResult } from './changes/migrate/options.ts';

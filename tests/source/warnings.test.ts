@@ -12,7 +12,8 @@ const HARMS = {
   'lost data':
     /\b(los(e|es|t|s)|empties|emptied|missing|lacks?|leaves? out|left out|not (saved|restored|shipped|replayed)|overwrit\w+|discard\w*|corrupt\w*)\b/i,
   'exposed data': /\b(unencrypted|not encrypted|in the clear|exposed?|any(one| pod| client) (can|may))\b/i,
-  'locked-out clients': /\b(locked out|(cannot|can no longer) (log in|connect|commit)|keeps? the old password|rejects? the password)\b/i,
+  'locked-out clients':
+    /\b(locked out|(cannot|can no longer) (log in|connect|commit)|keeps? the old password|rejects? the password)\b/i,
   'a wrong result': /\b(wrong|stale|differs?|inconsistent|not verified|unverified|duplicates?)\b/i,
 };
 
@@ -34,7 +35,8 @@ function textOf(code: string, start: number): string {
     }
   }
   const named = /^\s*\[?(\w+)\]?,?\s*\)$/.exec(code.slice(start, at))?.[1];
-  if (named !== undefined) texts.push([...code.slice(0, start).matchAll(new RegExp(`const ${named} =([^;]*);`, 'g'))].at(-1)?.[1] ?? '');
+  if (named !== undefined)
+    texts.push([...code.slice(0, start).matchAll(new RegExp(`const ${named} =([^;]*);`, 'g'))].at(-1)?.[1] ?? '');
   return texts.join(' ').replace(/\$\{[^{}`]*\}/g, '…');
 }
 

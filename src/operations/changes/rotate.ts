@@ -345,10 +345,7 @@ async function plan(run: Run, view: View, options: RotateOptions, earlier: Chang
     reverses ? step('reverse', `exchange the old and the new password in ${stored}`, updateRecord) : NO_WORK,
     {
       steps: [],
-      risks: noted(
-        'fact',
-        repair ? [`${key} does not have the database's password, and gets it back first`] : [],
-      ),
+      risks: noted('fact', repair ? [`${key} does not have the database's password, and gets it back first`] : []),
     },
   );
   return inSequence(begin, {

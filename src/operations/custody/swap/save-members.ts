@@ -15,7 +15,11 @@ type FollowStop = () => Promise<void>;
  * down, and calls `onLoss` for each leader that may have lost writes.
  * @throws OperationError if a member cannot be saved, and the user has not accepted that
  */
-export async function saveMembers(context: Context, set: StatefulSet, onLoss: (loss: string) => void): Promise<FollowStop> {
+export async function saveMembers(
+  context: Context,
+  set: StatefulSet,
+  onLoss: (loss: string) => void,
+): Promise<FollowStop> {
   const { profile } = await workloadOf(context, set);
   if (!(profile?.saveBeforeStop ?? profile?.shutdown) || set.spec.replicas === 0) return async () => {};
   const access = clusterAccess(context, set, profile);

@@ -22,6 +22,7 @@ export async function whyCordoned(
   if (cordoned.length === 0 || tolerates(pod, CORDON)) return null;
   const [{ name }, needed] = [pod.metadata, `a cordoned node (${listed(namesOf(cordoned))})`];
   if (cordoned.length === nodes.length) return `${name} could not start again, because its volumes need ${needed}`;
-  if (volumes.includes(null)) warn('fallback', `a volume of ${name} cannot be read, so it is not known whether it needs ${needed}`);
+  if (volumes.includes(null))
+    warn('fallback', `a volume of ${name} cannot be read, so it is not known whether it needs ${needed}`);
   return null;
 }
