@@ -1,7 +1,7 @@
 import { isRecord } from '../../base/json.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import type { Container, StatefulSet } from '../base/observed.ts';
-import { QUIET } from '../databases/background-work.ts';
+import type { Quiet } from '../databases/background-work.ts';
 import { backupMethodOf } from '../databases/backup-methods.ts';
 import { containerFor, type DataProfile } from '../members/index.ts';
 import { movedTo } from '../workload/owners.ts';
@@ -13,6 +13,8 @@ interface Move {
   readonly to: string;
   readonly profile: DataProfile | undefined;
   readonly test: boolean;
+  /** The background work to turn off. */
+  readonly quiet?: Quiet | undefined;
   /** Other objects that move to the target namespace together with the saved objects. */
   readonly peers?: readonly KubeObject[];
 }
@@ -33,10 +35,10 @@ const withArguments = (workload: KubeObject, edit: (words: readonly string[]) =>
   }));
 
 /** Rewrites a backup's objects so that the restored copy neither joins nor disturbs the original database. */
-export function setApart(saved: readonly KubeObject[], { from, to, profile, test, peers = [] }: Move): Apart {
+export function setApart(saved: readonly KubeObject[], { from, to, profile, test, quiet, peers = [] }: Move): Apart {
   const { rewrite = [], shares: signs = [], namespaceVariable } = backupMethodOf(profile) ?? {};
-  const { rewrite: quiet = [], editArguments } = (test ? QUIET.get(profile?.name) : undefined) ?? {};
-  const rules = [...rewrite, ...quiet, ...addressRules([...saved, ...peers], from, to)];
+  const { rewrite: quieting = [], editArguments } = quiet ?? {};
+  const rules = [...rewrite, ...quieting, ...addressRules([...saved, ...peers], from, to)];
   const [changed, shares] = [new Set<string>(), new Set<string>()];
   const edit: Edit = (text, key, where) => {
     for (const { match, says } of signs)

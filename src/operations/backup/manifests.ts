@@ -143,7 +143,7 @@ export async function manifestsFor(client: Client, { set, pods, profile, withSec
     ...ownSecrets,
     ...(await read(here(SERVICES))).filter((service) => isServiceOf(typed, pods, service)),
     ...(await read(here(POD_DISRUPTION_BUDGETS))).filter(selectsBy('selector')),
-    ...ownPolicies((await tryRead(here(NETWORK_POLICIES))).filter(selectsBy('podSelector'))),
+    ...ownPolicies((await tryRead(here(NETWORK_POLICIES))).filter(selectsBy('podSelector')), set),
     ...namedClaims,
     withSchedules(withClaimMetadata(withoutPolicyPartition(set, policies.length > 0), claims), schedules),
     ...policies,

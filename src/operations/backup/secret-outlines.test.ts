@@ -21,3 +21,12 @@ it('encrypts values only if they were asked for', () => {
 it('prefers a Secret that the user has added to the manifests', () => {
   expect(withOutlines([...storedForm([secret, set], false), secret])).toEqual([set, secret]);
 });
+
+it('stores no hash of a Secret without encryption', () => {
+  const template = { metadata: { annotations: { 'checksum/secret': 'f00d', 'checksum/config': 'cafe' } } };
+  const annotations = { 'kubectl.kubernetes.io/last-applied-configuration': JSON.stringify(template) };
+  const hashed = { ...set, metadata: { annotations }, spec: { template } };
+  const stored = JSON.stringify(storedForm([hashed], false));
+  expect([stored.includes('f00d'), stored.includes('cafe')]).toEqual([false, true]);
+  expect(storedForm([hashed], true)).toEqual([hashed]);
+});

@@ -4,6 +4,7 @@ import type { KubeObject } from '../../schema/object.ts';
 import { isWorkload } from '../workload/workload.ts';
 
 const OUTLINE = 'perdure.dev/secret-outline';
+const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
 const OUTLINES = 'perdure.dev/omitted-secrets';
 /** Other annotations may repeat the values, as kubectl's last applied configuration does. */
 const SAFE_ANNOTATION = /^meta\.helm\.sh\//;
@@ -41,9 +42,27 @@ function without(annotation: string, object: KubeObject): KubeObject {
 
 export const withoutOutline = (secret: KubeObject): KubeObject => without(OUTLINE, secret);
 
+/** Charts put a Secret's hash into the pod template, so that its pods restart with it. A weak password can be cracked from that. */
+const isSecretHash = (key: string): boolean =>
+  /checksum|hash|sha\d/i.test(key) && /secret|passw|credential|auth/i.test(key);
+
+export const secretHashesIn = ({ spec }: KubeObject): Readonly<Record<string, string>> =>
+  Object.fromEntries(
+    Object.entries<string>(spec?.template?.metadata?.annotations ?? {}).filter(([key]) => isSecretHash(key)),
+  );
+
+/** Gives a workload's pod template these hashes in place of its own. */
+export function withSecretHashes(workload: KubeObject, hashes: Readonly<Record<string, string>>): KubeObject {
+  if (Object.keys({ ...secretHashesIn(workload), ...hashes }).length === 0) return workload;
+  const { template } = workload.spec;
+  const others = Object.entries(template.metadata?.annotations ?? {}).filter(([key]) => !isSecretHash(key));
+  const metadata = { ...template.metadata, annotations: { ...Object.fromEntries(others), ...hashes } };
+  return { ...without(LAST_APPLIED, workload), spec: { ...workload.spec, template: { ...template, metadata } } };
+}
+
 /** The manifests as a store may have them. Every backup and log piece passes through here. */
 export function storedForm(manifests: readonly KubeObject[], isEncrypted: boolean): readonly KubeObject[] {
-  const safe = isEncrypted ? manifests : manifests.map((each) => outlineOf(each, true));
+  const safe = isEncrypted ? manifests : manifests.map((each) => withSecretHashes(outlineOf(each, true), {}));
   const outlines = safe.filter((each) => outlineIn(each));
   if (outlines.length === 0) return safe;
   const rest = safe.filter((each) => !outlines.includes(each));

@@ -92,7 +92,7 @@ export const RISKS = {
   },
   'replication-progress': {
     harm: 'PostgreSQL forgets the position of replication origins, logical slots or subscriptions. Logical replication may then skip changes, or apply them twice.',
-    commands: '`upgrade`, `migrate`, `volumes use`',
+    commands: '`upgrade`, `migrate`, `restore --in-place`, `volumes use`',
   },
   'locked-accounts': {
     harm: 'Some clients can no longer log in, such as those that keep an old password, or accounts of MySQL that use `mysql_native_password`.',

@@ -7,8 +7,6 @@ import type { Deployment, StatefulSet } from '../base/observed.ts';
 import { nullIfMissing } from '../base/reads.ts';
 import { reason } from '../base/reason.ts';
 import { listed, shellQuote } from '../base/text.ts';
-import { migrationOf } from '../databases/day-two.ts';
-import { clusterAccess } from '../workload/cluster-access.ts';
 import { workloadOf } from '../workload/database.ts';
 import { liveVersionOf, nameOf, typed } from '../workload/objects.ts';
 import { ensureLogins, mayHaveChangedSince } from '../workload/passwords.ts';
@@ -36,6 +34,7 @@ import { examineReplicas } from './swap/replica-data.ts';
 import { checkReplicaSets, returnReplicaSets, startReplicaSets, stopReplicaSets } from './swap/replica-sets.ts';
 import { hasAllVolumes, isCommitted } from './swap/run-swap.ts';
 import { checkServicesFollow } from './swap/services.ts';
+import { checkSharedPositions, sharedPositionsOf } from './swap/shared-positions.ts';
 import { whyReplicaMayLead } from './swap/stale-replicas.ts';
 import { useSet } from './swap/swap.ts';
 import { whyStopMayLoseData } from './swap/volatile-data.ts';
@@ -58,26 +57,6 @@ async function checkReplicas(context: Context, { namespace, workload }: VolumeSe
   if (why)
     throw new OperationError(
       `nothing was changed: ${why}. Save what you need, and then pass ${flagFor('replica-data')}`,
-    );
-}
-
-/** The streams of logical replication, as far as the members answer. None if the user has accepted a gap in them. */
-async function sharedPositionsOf(context: Context, set: StatefulSet): Promise<readonly string[]> {
-  const { profile } = await workloadOf(context, set);
-  const command = migrationOf(profile?.name)?.sharedPositions;
-  if (profile === undefined || command === undefined || context.accepted?.includes('replication-progress')) return [];
-  const session = await clusterAccess(context, set, profile).session();
-  const answers = await Promise.allSettled(session.members.map((each) => session.exec(each, command)));
-  const printed = answers.flatMap((each) => (each.status === 'fulfilled' ? each.value : []));
-  return [...new Set(printed.flatMap((each) => each.split('\n')).filter(Boolean))];
-}
-
-/** @throws OperationError if older data would leave a gap in logical replication */
-async function checkSharedPositions(context: Context, set: StatefulSet): Promise<void> {
-  const streams = await sharedPositionsOf(context, set);
-  if (streams.length > 0)
-    throw new OperationError(
-      `nothing was changed: the other end of ${listed(streams)} has moved on since these volumes were in service, so the two would differ for good. To go back, and synchronize them again yourself, pass ${flagFor('replication-progress')}`,
     );
 }
 

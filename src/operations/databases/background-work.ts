@@ -1,15 +1,17 @@
-// The background work that a database starts by itself, such as scheduled jobs, and how a restore test turns it off.
+// The background work that a database starts by itself, such as scheduled jobs, and how a test or a copy turns it off.
 import type { BackupProfile } from './backup-profile.ts';
 import postgresqlTarget from './postgresql/target.sh?raw' with { type: 'text' };
 import { ROWS, shell } from './shell/script.ts';
 
-interface Quiet {
+export interface Quiet {
   /** Replacements to apply to the restored set's commands, variables and configuration. */
   readonly rewrite: NonNullable<BackupProfile['rewrite']>;
   /** Edits a command's argument list, for an option whose values are separate arguments: `--replicaof HOST PORT`. */
   readonly editArguments?: (words: readonly string[]) => readonly string[];
   /** Runs on the restored files, before the server starts. */
   readonly command?: readonly string[];
+  /** How the user turns the work on again. */
+  readonly toResume?: string;
 }
 
 const onFiles = (...scripts: readonly string[]): readonly string[] =>
@@ -22,20 +24,18 @@ const VALUE = String.raw`(?:\$\([^()]*\)|\$\{[^{}]*\}|\$?[\w.-]+)`;
  * The PostgreSQL parameters that are set to 0 to stop subscriptions, pg_cron and TimescaleDB's jobs. WAL archiving and
  * standby mode need no entry, because every restore turns them off.
  */
-export const WORKERS: readonly string[] = [
-  'max_logical_replication_workers',
-  'cron.launch_active_jobs',
-  'timescaledb.max_background_workers',
-];
-const postgresql: Quiet = {
+const JOBS = ['cron.launch_active_jobs', 'timescaledb.max_background_workers'];
+export const WORKERS: readonly string[] = ['max_logical_replication_workers', ...JOBS];
+const postgresqlWithout = (workers: readonly string[]): Quiet => ({
   // `command` below sets the parameters in postgresql.auto.conf. Values on the server's command line would override
   // that file, so rewrite those values to 0 as well.
-  rewrite: [{ match: `(?<=(?:${WORKERS.join('|')})=["']?)${VALUE}`, to: '0' }],
+  rewrite: [{ match: `(?<=(?:${workers.join('|')})=["']?)${VALUE}`, to: '0' }],
   command: onFiles(
     postgresqlTarget,
-    `grep -q '^9\\.' "$PGDATA/PG_VERSION" || printf '%s = 0\\n' ${WORKERS.join(' ')} >>"$PGDATA/postgresql.auto.conf"`,
+    `grep -q '^9\\.' "$PGDATA/PG_VERSION" || printf '%s = 0\\n' ${workers.join(' ')} >>"$PGDATA/postgresql.auto.conf"`,
   ),
-};
+});
+const postgresql = postgresqlWithout(WORKERS);
 
 /**
  * Turns off MariaDB's event scheduler. There is no rule to turn off replication, because the copy is loaded from a dump
@@ -82,5 +82,24 @@ export const QUIET: ReadonlyMap<string | undefined, Quiet> = new Map(
     mysql,
     'mysql-group-replication': mysql,
     redis,
+  }),
+);
+
+const postgresqlCopy = {
+  ...postgresqlWithout(JOBS),
+  toResume: `reset ${JOBS.join(' or ')} with ALTER SYSTEM, and restart`,
+};
+const mariadbCopy = { ...mariadb, toResume: 'set event_scheduler to ON in its configuration' };
+const mysqlCopy = { ...mysql, toResume: 'run SET PERSIST event_scheduler = ON' };
+
+/** A copy has no scheduled jobs either, which could purge the rows that it was made for. Its members still replicate. */
+export const COPY_QUIET: typeof QUIET = new Map(
+  Object.entries({
+    postgresql: postgresqlCopy,
+    patroni: postgresqlCopy,
+    mariadb: mariadbCopy,
+    'mariadb-galera': mariadbCopy,
+    mysql: mysqlCopy,
+    'mysql-group-replication': mysqlCopy,
   }),
 );

@@ -145,6 +145,8 @@ export interface BackupProfile {
   readonly namesPeers?: (line: string) => boolean;
   /** A warning for a restore that creates the workload. `settings` has the lines of the workload's configuration. */
   readonly restoreWarning?: (containers: readonly Container[], settings: readonly string[]) => string | undefined;
+  /** Whether a server with these surveyed settings archives its own log. `recover` keeps that on if they have `archived_term`. */
+  readonly archivesItself?: (settings: Readonly<Record<string, string>>) => boolean;
   /** The variable that names the namespace in which a member looks for its peers. */
   readonly namespaceVariable?: string;
   /**

@@ -99,6 +99,8 @@ export interface ManagedDatabase extends Database {
   readonly configNamesData?: true;
   /** The backup of a server that keeps its data in memory, and whose files are complete only after a clean shutdown. */
   readonly memoryBackup?: BackupProfile;
+  /** By profile name: makes the server hold all writes for `{seconds}`, or ends that if it is 0. Reads and backups go on. */
+  readonly pauseWrites?: Readonly<Record<string, readonly string[]>>;
   /** The database that every server has. An application may keep its data there, beside a read-only archive. */
   readonly defaultDatabase?: string;
   /** Whether the pods run a supervisor that starts the server, answers HTTP probes, elects the leader and labels it. */

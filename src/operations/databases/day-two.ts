@@ -142,3 +142,6 @@ export const isSupervised = (set: StatefulSet): boolean => MANAGED.some((each) =
 export const savesMemory = (method: BackupMethod | undefined): boolean =>
   method?.isInMemory ||
   MANAGED.some(({ memoryBackup }) => memoryBackup !== undefined && memoryBackup.save === method?.fromLeader?.save);
+
+export const pauseWritesOf = (profile: string): readonly string[] | undefined =>
+  MANAGED.map(({ pauseWrites }) => pauseWrites?.[profile]).find((each) => each !== undefined);

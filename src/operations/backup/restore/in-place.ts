@@ -26,6 +26,7 @@ import { whyCordoned } from '../../workload/pods/cordons.ts';
 import { type Volume, volumesOf } from '../../workload/volumes.ts';
 import { podsOf, referenceTo, resourceOf } from '../../workload/workload.ts';
 import { type Backup, sourceBytesOf } from '../format.ts';
+import { secretHashesIn, withSecretHashes } from '../secret-outlines.ts';
 import { checkAccepted } from './place.ts';
 import type { Target } from './target.ts';
 
@@ -51,7 +52,10 @@ export async function withReplacedFields(
   const present = kept ? typed(kept.workload) : await currentOf(context, target);
   if (present === null) return target.set;
   warnOfImmutableFields(context, target.set, present);
-  return withPresentFields(target.set, present);
+  // The Secrets stay as they are, and so do their hashes.
+  const set = withPresentFields(target.set, present);
+  const hashes = secretHashesIn(present);
+  return Object.keys(hashes).length === 0 ? set : typed(withSecretHashes(set, hashes));
 }
 
 export const databaseVolumes = ({ set }: Target, { status }: Backup): readonly Volume[] =>

@@ -10,7 +10,6 @@ import { nullIfMissing, unlessForbidden } from '../../base/reads.ts';
 import { listed } from '../../base/text.ts';
 import { deleteObject } from '../../custody/effects.ts';
 import { underLock } from '../../custody/permits.ts';
-import { QUIET } from '../../databases/background-work.ts';
 import type { DataProfile } from '../../members/index.ts';
 import { namesNeeded } from '../../workload/references.ts';
 import { referenceTo } from '../../workload/workload.ts';
@@ -136,6 +135,6 @@ export async function isolate(run: Run): Promise<void> {
 
 export async function stopBackgroundWork(run: DatabaseRun): Promise<void> {
   await loaderOf(run)
-    .run(QUIET.get(run.target.profile.name)!.command!, locationsOf(run))
+    .run(run.target.quiet!.command!, locationsOf(run))
     .catch(failedTo(run.context, "the database's scheduled jobs could not be turned off"));
 }

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { QUIET } from '../../databases/background-work.ts';
 import { PROFILES } from '../../members/index.ts';
 import { setApart } from '../apart.ts';
 import { databaseOnly, unshared, withoutBystanders } from './isolation.ts';
@@ -99,7 +100,13 @@ it.each([
   ['redis', 'replicaof old.example 6379', 'replicaof no one'],
 ])('turns off the background work of %s, in a test only', (name, text, expected) => {
   const restored = (test: boolean) =>
-    setApart([config(text)], { from: 'a', to: 'b', profile: profile(name), test }).objects[0].data.text;
+    setApart([config(text)], {
+      from: 'a',
+      to: 'b',
+      profile: profile(name),
+      test,
+      quiet: test ? QUIET.get(name) : undefined,
+    }).objects[0].data.text;
   expect([restored(true), restored(false)]).toEqual([expected, text]);
 });
 
@@ -109,6 +116,12 @@ it.each([
 ])('turns off --replicaof with the arguments %j', (address) => {
   const containers = [{ name: 'db', args: ['--replicaof', ...address, '--dir', '/data'] }];
   const saved = { kind: 'StatefulSet', metadata: { name: 'db' }, spec: { template: { spec: { containers } } } };
-  const [{ spec }] = setApart([saved], { from: 'a', to: 'b', profile: profile('redis'), test: true }).objects;
+  const [{ spec }] = setApart([saved], {
+    from: 'a',
+    to: 'b',
+    profile: profile('redis'),
+    test: true,
+    quiet: QUIET.get('redis'),
+  }).objects;
   expect(spec.template.spec.containers[0].args).toEqual(['--replicaof', 'no', 'one', '--dir', '/data']);
 });

@@ -138,6 +138,11 @@ const writtenBy = (set: StatefulSet, { volumeMounts = [] }: Container): readonly
       kindOf(set, volume) !== 'api' && volumeMounts.some(({ name, readOnly }) => name === volume.name && !readOnly),
   );
 
+export function isWritten(set: StatefulSet, { name }: Volume): boolean {
+  const { containers, initContainers = [] } = set.spec.template.spec;
+  return [...initContainers, ...containers].some((each) => writtenBy(set, each).some((volume) => volume.name === name));
+}
+
 /**
  * Whether an init container can write to a volume. If not, it is assumed to do no more than wait for or notify another
  * service.

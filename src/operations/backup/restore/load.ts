@@ -34,10 +34,13 @@ const LOADER_MS = 15 * 60_000;
 export const loaderOf = ({ context, target }: DatabaseRun): Member =>
   memberOf(context, target.set, target.profile, loaderPodName(target), LOADER);
 
-export const locationsOf = ({ stored }: DatabaseRun) => ({
+export const locationsOf = ({ stored, archivedTerm }: DatabaseRun) => ({
   locations: locationsIn(stored.backup),
   owner: stored.backup.status.inventory?.owner ?? '',
-  settings: Object.entries(stored.backup.status.inventory?.settings ?? {})
+  settings: Object.entries({
+    ...stored.backup.status.inventory?.settings,
+    ...(archivedTerm && { archived_term: archivedTerm }),
+  })
     .map((row) => row.join('\t'))
     .join('\n'),
 });

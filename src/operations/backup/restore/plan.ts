@@ -14,12 +14,14 @@ import { withManifestsAt } from '../history/manifests.ts';
 import { logAfter } from '../stored-log.ts';
 import type { Abandoned } from './abandoned.ts';
 import { abandonedLoad, abandonedSwap, inheritedFrom } from './abandoned.ts';
+import { laterManifests } from './access/latest.ts';
 import { checkAskedFor } from './asked-for.ts';
 import { commandOf } from './command.ts';
 import { warnOfDeniedDns } from './dns.ts';
 import { type BackupChoice, type FoundBackup, findBackup } from './find.ts';
 import { canSwap, checkInPlace, withReplacedFields } from './in-place.ts';
 import { accessFor } from './load-volumes.ts';
+import { lastArchivedTerm } from './own-archive.ts';
 import { checkPlace } from './place.ts';
 import { checkRoom, checkRoomToOverwrite } from './room.ts';
 import type { Query, Run } from './run.ts';
@@ -215,12 +217,16 @@ export async function planOf(context: Context, request: Request): Promise<Plan> 
   } = options;
   const isTemporary = test && testIn === undefined;
   const last = pieces.at(-1)?.backup;
+  const isOlder = isNamed || at !== undefined;
+  const usesLater =
+    isOlder && !test && !options.inPlace && !isEdited && part === undefined && options.logManifests !== false;
   const choices = {
     ...options,
     namespace,
     test,
     replayed: last && { from: backup.status.holdsUntil, until: at ?? last.status.holdsUntil },
     peers: part?.peers,
+    later: usesLater ? await laterManifests(context, stored, keyFile) : [],
     earlierSecrets: request.earlierSecrets,
     isLaterPart: part?.isFirst === false,
   };
@@ -265,6 +271,8 @@ export async function planOf(context: Context, request: Request): Promise<Plan> 
       hasServed ? { ...check, detail: `${check.detail} (in the earlier run)` } : check,
     ),
   };
+  const isLoading = earlier.abandoned?.recovery !== 'finish' && earlier.undoSwap === undefined;
+  const archivedTerm = isLoading ? await lastArchivedTerm(context, target, backup) : undefined;
   const ownsNamespace = isTemporary && (part?.isFirst ?? true);
   const run = {
     context,
@@ -277,6 +285,7 @@ export async function planOf(context: Context, request: Request): Promise<Plan> 
     ...(swaps && { swaps: { savesCopy: options.safetyCopy ?? true } }),
     ...(staging && { staging, adaptPod: podAdapter(context, namespace, staging) }),
     ownsNamespace,
+    archivedTerm,
     cluster: part?.cluster,
     queries,
     verify,

@@ -33,6 +33,8 @@ export interface Run extends Pick<Recorded, 'adaptPod'> {
   readonly cluster?: readonly StatefulSet[] | undefined;
   /** Whether this is a test that creates its own namespace. */
   readonly ownsNamespace: boolean;
+  /** Set if the database goes on writing to its own archive, which ends in this term. */
+  readonly archivedTerm?: number | undefined;
   readonly queries: readonly Query[];
   readonly verify: boolean;
   readonly patienceMs: number;

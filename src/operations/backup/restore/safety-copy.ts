@@ -23,13 +23,14 @@ import { firstMember, referenceTo, runningPods } from '../../workload/workload.t
 import { freeName } from '../backup.ts';
 import type { Backup } from '../format.ts';
 import { hasPassed } from '../retention.ts';
-import type { SaveOrder } from '../save.ts';
+import type { SaveOptions, SaveOrder } from '../save.ts';
 import { saveClaims } from '../save-claims.ts';
 import { saveDatabase } from '../save-database.ts';
 import { saveOwnBackup } from '../save-workload.ts';
 import { openDestination, openSource } from '../source.ts';
 import { presentOf } from '../stores/store.ts';
 import { currentOf } from './in-place.ts';
+import { withWritesPaused } from './pause-writes.ts';
 import { recordSafetyCopy, warnOfUnsaved } from './record.ts';
 import type { Run } from './run.ts';
 
@@ -139,8 +140,15 @@ export async function saveRunningDatabase(
   try {
     const source = await openSource(context, workload).catch(unlessCluster);
     if (source instanceof OtherTopology) return await saveRunningCluster(run, { ...workload, profile: source.profile });
-    const { status, address: databaseCopy } = await saveCopy(run, (order) => saveDatabase(context, source, order));
     const { persistent = true, name: leader } = source.leader.facts;
+    const isOnlyCopy =
+      savesMemory(source.commands) && !(persistent && mountsClaimsAt(workload, run.target.storage.dataPaths));
+    const save = (options: SaveOptions = {}) =>
+      saveCopy(run, (order) => saveDatabase(context, source, { ...order, options: { ...order.options, ...options } }));
+    // Counting runs a script, which would wait for the end of the pause.
+    const { status, address: databaseCopy } = await (isOnlyCopy
+      ? withWritesPaused(context, source, () => save({ counts: false }))
+      : save());
     const pod = source.leader.pod.metadata.uid;
     if (!persistent || !areOnClaims(set, status.inventory?.locations))
       return { databaseCopy, filesSuffice: 'never', pod };

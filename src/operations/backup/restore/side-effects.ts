@@ -7,6 +7,7 @@ import { flagFor } from '../../custody/risks.ts';
 import { examineReplicas } from '../../custody/swap/replica-data.ts';
 import { checkReplicaSets } from '../../custody/swap/replica-sets.ts';
 import { checkServicesFollow } from '../../custody/swap/services.ts';
+import { checkSharedPositions } from '../../custody/swap/shared-positions.ts';
 import { nameOf } from '../../workload/objects.ts';
 import type { Backup } from '../format.ts';
 import { manifestOf } from '../manifests.ts';
@@ -30,6 +31,7 @@ export async function checkDependents(context: Context, target: Target): Promise
   const set = await currentOf(context, target);
   if (set === null) return;
   await checkReplicaSets(context, set);
+  await checkSharedPositions(context, set);
   await checkServicesFollow(context, set, target.set, target.objects);
 }
 

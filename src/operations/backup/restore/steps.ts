@@ -1,6 +1,5 @@
 import type { PlannedStep } from '../../base/context.ts';
 import { counted, listed, namesOf, plural } from '../../base/text.ts';
-import { QUIET } from '../../databases/background-work.ts';
 import { referenceTo } from '../../workload/workload.ts';
 import { isPartner } from '../joint.ts';
 import { isSecret } from '../secret-outlines.ts';
@@ -85,7 +84,7 @@ function databaseSteps(target: DatabaseTarget, { stored, pieces, at, verify }: P
       description: 'give the data the passwords that the Secrets have',
       run: on(target, updatePassword),
     }),
-    ...when(target.test && QUIET.get(target.profile.name)?.command, {
+    ...when(target.quiet?.command, {
       name: 'quiet',
       description: 'turn off scheduled jobs',
       run: on(target, stopBackgroundWork),

@@ -10,6 +10,7 @@ import { listed } from '../../base/text.ts';
 import { refuseUnlessAccepted } from '../../custody/risks.ts';
 import { claimsIn } from '../../custody/swap/rebind.ts';
 import { setsIn } from '../../custody/swap/volume-set.ts';
+import { COPY_QUIET, QUIET, type Quiet } from '../../databases/background-work.ts';
 import type { BackupMethod } from '../../databases/backup-method.ts';
 import { backupMethodOf, restoreMethodOf } from '../../databases/backup-methods.ts';
 import { fileCopyRuleFor, storesPeers } from '../../databases/file-copies.ts';
@@ -20,6 +21,7 @@ import { isLeaderRecord } from '../../workload/leader-records.ts';
 import { nameOf } from '../../workload/objects.ts';
 import { disowned, movedTo } from '../../workload/owners.ts';
 import { selectorsIn } from '../../workload/pods/labels.ts';
+import { kindOf, sourceOf, volumesOf } from '../../workload/volumes.ts';
 import { isWorkload } from '../../workload/workload.ts';
 import { setApart } from '../apart.ts';
 import { recordedClaimMetadata, withoutClaimMetadata } from '../claim-metadata.ts';
@@ -30,13 +32,24 @@ import { withoutSchedules } from '../saved-schedules.ts';
 import { hasValues, isSecret } from '../secret-outlines.ts';
 import { linesOf } from '../settings.ts';
 import type { StoredBackup } from '../stored.ts';
+import { takesAnyPassword } from './access/accounts.ts';
+import { withLatestPolicies, withLatestSecrets } from './access/latest.ts';
+import { withNetworkRules } from './access/network.ts';
 import { secretsFor, withSourceValues } from './access/secrets.ts';
 import { type ChosenVolumes, chooseVolumes } from './choose-volumes.ts';
 import { labelledAsCopy } from './copy-label.ts';
 import { withSourceUnreachable } from './fence/names.ts';
-import { isFence, withSourceBlocked } from './fence/policy.ts';
+import { isFence, withoutEgress } from './fence/policy.ts';
 import { readSource } from './fence/source.ts';
-import { databaseOnly, ISOLATION, isolationPolicies, needsApi, unshared, withoutBystanders } from './isolation.ts';
+import {
+  databaseOnly,
+  ISOLATION,
+  isolationPolicies,
+  isWritten,
+  needsApi,
+  unshared,
+  withoutBystanders,
+} from './isolation.ts';
 import { linksToSource } from './peers.ts';
 import { withoutPublicAddresses } from './public-addresses.ts';
 import { renamed } from './rename.ts';
@@ -89,6 +102,8 @@ interface Choices extends TargetOptions {
   readonly peers?: readonly KubeObject[] | undefined;
   /** The Secrets that the parts before this one provide. */
   readonly earlierSecrets?: readonly KubeObject[] | undefined;
+  /** The manifests that the store has from after this backup, the newest first. */
+  readonly later?: readonly (readonly KubeObject[])[];
 }
 
 /** What a restore creates, and where. */
@@ -113,6 +128,10 @@ export interface Target extends ChosenVolumes {
   readonly keptSecrets: readonly string[];
   /** The Secrets that overwrite any of the same name. */
   readonly replacedSecrets: readonly string[];
+  /** How the database's background work is turned off, in a test or a copy. */
+  readonly quiet?: Quiet | undefined;
+  /** True if the restore replaces the very database that the backup was taken from. */
+  readonly replacesSource?: boolean;
   /** Where the objects differ from those in the backup. */
   readonly changed: readonly string[];
   readonly storage: Storage;
@@ -215,6 +234,16 @@ function confined(
   return needed.set;
 }
 
+/** @throws OperationError if the copy could write to a volume of its source, such as an NFS export */
+function checkNoSharedVolume(context: Context, set: StatefulSet): void {
+  const shared = volumesOf(set, '').filter(
+    (volume) => kindOf(set, volume) === 'external' && volume.csi === undefined && isWritten(set, volume),
+  );
+  const names = shared.map((volume) => `the ${sourceOf(volume)} volume ${volume.name}`);
+  if (names.length > 0)
+    refuseUnlessAccepted(context, 'open-network', `the copy could write to ${listed(names)}, which its source uses`);
+}
+
 /** @throws OperationError if no profile can restore the backup, or the copy could interfere with its source */
 export async function targetOf(
   context: Context,
@@ -229,7 +258,12 @@ export async function targetOf(
   const place = { namespace, test, inPlace, isRenamed, oldSecrets };
   if (oldSecrets && ![...stored.manifests, ...(choices.peers ?? [])].some(hasValues))
     throw new OperationError(`${address} has no values of Secrets. Nothing was changed. Omit --old-secrets`);
-  const manifests = await withSourceValues(context, backup, stored.manifests, place);
+  const profile = await profileIn(context, stored.manifests, backup);
+  const commands = restoreMethodOf(profile, backup);
+  const { later = [] } = choices;
+  const renewsSecrets = !oldSecrets && takesAnyPassword({ profile, commands });
+  const latest = withLatestSecrets(withLatestPolicies(stored.manifests, later), renewsSecrets ? later : []);
+  const manifests = await withSourceValues(context, backup, latest, place);
   const peers = choices.peers ?? [];
   if (!manifests.some(isWorkload))
     throw new OperationError(`${address}: its manifests contain no StatefulSet or Deployment`);
@@ -241,8 +275,6 @@ export async function targetOf(
   if (test) saved = await inTemporaryClasses(context, saved);
   const { volumeLayout = test ? testLayoutOf(saved) : undefined } = choices;
   if (volumeLayout !== undefined && !inPlace) saved = withLayout(saved, volumeLayout);
-  const profile = await profileIn(context, saved, backup);
-  const commands = restoreMethodOf(profile, backup);
   const canRestore =
     commands !== undefined && (!replayed || (commands.log && (!commands.log.needsRecover || commands.recover)));
   if (spec.method === undefined && !canRestore)
@@ -252,10 +284,11 @@ export async function targetOf(
 
   const named = await underName(context, saved, backup, profile, choices);
   const replacesSource = inPlace && (await isAtSource(context, backup, namespace));
-  const move = { from: metadata.namespace, to: namespace, profile, test, peers };
-  const apart = replacesSource ? { objects: saved, changed: [], shares: [] } : setApart(named.objects, move);
   const isMoved = namespace !== metadata.namespace || isRenamed;
   const isCopy = isMoved && !test && !sourceIsGone;
+  const quiet = (test ? QUIET : isCopy ? COPY_QUIET : undefined)?.get(profile?.name);
+  const move = { from: metadata.namespace, to: namespace, profile, test, quiet, peers };
+  const apart = replacesSource ? { objects: saved, changed: [], shares: [] } : setApart(named.objects, move);
   const { objects: own, changed } = isCopy ? withoutPublicAddresses(apart.objects) : { ...apart, changed: [] };
   const found = own.find(isWorkload)!;
   const placed = { ...found, metadata: { ...found.metadata, namespace } } as unknown as StatefulSet;
@@ -289,6 +322,8 @@ export async function targetOf(
       `a copy of ${metadata.namespace}/${spec.statefulSet} could join or disturb it: ${shares.join('; ')}. Nothing was changed. ${strays.length > 0 && !isRenamed ? "Correct the address in the backup's manifests, or in the Secret. " : ''}If the source and its state are gone or unreachable, pass --source-is-gone`,
     );
   const lossByMove = hasPeers && !test && fileCopyRuleFor(whole, profile)?.ifMoved;
+  if (isCopy) checkNoSharedVolume(context, placed);
+  if (quiet?.toResume) context.note(`scheduled jobs are off in the copy. To turn them on, ${quiet.toResume}`);
   if (lossByMove) refuseUnlessAccepted(context, 'other-data', lossByMove);
 
   const settings = (): string[] => linesOf(objects).map(({ line }) => line);
@@ -341,7 +376,8 @@ export async function targetOf(
     context.note(
       `the copy cannot reach the Services and members of ${metadata.namespace}/${spec.statefulSet} by name. To allow that, remove the hostAliases from its pod template`,
     );
-  const rest = test ? inTest : source ? await withSourceBlocked(context, set, others, source) : others;
+  const ruled = test ? inTest : await withNetworkRules(context, backup, set, others, inPlace);
+  const rest = source && !test ? await withoutEgress(context, set, ruled, source) : ruled;
   const fieldManagers = recordedManagers(manifests);
   return {
     startsEmpty: isMetadataStore(backup),
@@ -353,6 +389,8 @@ export async function targetOf(
     commands,
     replacesNothing: isMoved && !test && !inPlace,
     changed: [...apart.changed, ...changed],
+    quiet,
+    replacesSource,
     keptSecrets: kept,
     replacedSecrets: replacing,
     storage,

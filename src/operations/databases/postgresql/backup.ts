@@ -133,6 +133,7 @@ export const postgresqlBackup: BackupProfile = {
   ),
   load: onFiles([load]),
   recover: recovery('promote'),
+  archivesItself: ({ archive_mode: mode = 'off' }) => mode !== 'off',
   adoptPassword: onFiles([programs, CONVENTIONS, singleUser, adoptPassword], '', '', '{settings}'),
   accounts: [
     login('PATRONI_SUPERUSER_PASSWORD', 'PATRONI_SUPERUSER_USERNAME', 'postgres'),

@@ -5,6 +5,11 @@ cd "$PGDATA" || exit 1
 umask 077
 rm -f standby.signal recovery.signal backup_manifest
 touch postgresql.auto.conf
-sed -i -E '/^ *(archive_mode|archive_cleanup_command|primary_conninfo|primary_slot_name|recovery_(target|end|min))/d' postgresql.auto.conf
-echo "archive_mode = 'off'" >>postgresql.auto.conf
+sed -i -E '/^ *(archive_cleanup_command|primary_conninfo|primary_slot_name|recovery_(target|end|min))/d' postgresql.auto.conf
+# A database that replaces its source keeps the archive. That needs a new timeline, which recover.sh starts from 13 on.
+archived_term=$(printf '%s\n' "$3" | sed -n "s/^archived_term$tab//p")
+if [ -z "$archived_term" ] || [ "${major%%.*}" -lt 13 ]; then
+  sed -i '/^ *archive_mode/d' postgresql.auto.conf
+  echo "archive_mode = 'off'" >>postgresql.auto.conf
+fi
 [ ! -e patroni.dynamic.json ] || sed -i 's/"pause": *true/"pause": false/' patroni.dynamic.json

@@ -7,7 +7,14 @@ checkpoint=$(control 'Time of latest checkpoint')
 position=$([ -z "$at" ] || last_commit_by "$term" "$at")
 if [ -n "$position" ]; then stop=lsn=$position; else stop=time=$(echo "$at" | sed 's/T/ /; s/Z/+00/'); fi
 set -- "$@" -c recovery_target_timeline="${term:-current}" -c "recovery_target_$stop"
-set -- "$@" -c "perdure.source_archive_mode=$(setting archive_mode)"
+set -- "$@" -c "perdure.source_archive_mode=$([ -z "$archived_term" ] && setting archive_mode || echo off)"
+# The server takes the first timeline that has no history file, so empty ones reserve those that the archive has.
+reserved=
+timeline=${term:-$(control "Latest checkpoint's TimeLineID")}
+while [ "$ACTION" = promote ] && [ "$((timeline += 1))" -le "${archived_term:-0}" ]; do
+  file=$(printf 'pg_wal/%08X.history' "$timeline")
+  [ -e "$file" ] || { $as touch "$file"; reserved="$reserved $file"; }
+done
 $as touch recovery.signal
 set -- "$@" -c restore_command=false -c hot_standby=off -c recovery_target_action="$ACTION"
 replay() {
@@ -32,4 +39,18 @@ until said=$(replay "$@"); do
   fi
   [ "$(id -u)" != 0 ] || chown "$user:$group" "$directory"
 done
+if [ "$ACTION" = promote ] && [ -n "$archived_term" ]; then
+  # shellcheck disable=SC2086
+  rm -f $reserved pg_wal/archive_status/*
+  # The archive gets the new timeline, and none of the files that it already has.
+  own=$(printf %08X "$(control "Latest checkpoint's TimeLineID")")
+  $as mkdir -p pg_wal/archive_status
+  for file in pg_wal/0*; do
+    case ${file#*/} in
+      "$own".history) $as touch "pg_wal/archive_status/$own.history.ready" ;;
+      "$own"*) ;;
+      *) $as touch "pg_wal/archive_status/${file#*/}.done" ;;
+    esac
+  done
+fi
 printf '%s\n' "$said" | sed -n 's/.*found = "\(.*}\)".*/\1/p'

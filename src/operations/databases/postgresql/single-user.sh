@@ -29,7 +29,7 @@ if ! $as id -un >/dev/null 2>&1; then
 fi
 
 control() { LC_ALL=C TZ=UTC pg_controldata . | sed -n "s/^$1: *//p"; }
-set -- -D . -c config_file=/dev/null -c lc_messages=C -c max_replication_slots=1000
+set -- -D . -c config_file=/dev/null -c lc_messages=C -c archive_mode=off -c max_replication_slots=1000
 for name in wal_level wal_log_hints track_commit_timestamp max_connections max_worker_processes max_wal_senders \
   max_prepared_xacts:max_prepared_transactions max_locks_per_xact:max_locks_per_transaction; do
   set -- "$@" -c "${name#*:}=$(control "${name%:*} setting")"

@@ -21,7 +21,7 @@ export const textIn = (sources: Sources, { name, key }: SecretKey): string | und
   sources.get(`Secret/${name}`)?.[key]?.replace(/\n+$/, '');
 
 /** Whether a restore can make the database accept any password. Some servers read theirs at each start. */
-export const takesAnyPassword = ({ profile, commands }: Restored): boolean =>
+export const takesAnyPassword = ({ profile, commands }: Omit<Restored, 'set'>): boolean =>
   commands?.adoptPassword !== undefined || ENGINES.get(profile?.name ?? '')?.overlap === 'until-restart';
 
 /** The administrator comes first. An account may be listed with several keys. */

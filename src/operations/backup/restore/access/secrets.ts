@@ -1,4 +1,5 @@
 // Reads the Secrets that a restore can draw on, and gives the restored workload those that `provide` decides.
+
 import { nameSuffix } from '../../../../base/random.ts';
 import { SECRETS } from '../../../../client/resources.ts';
 import type { KubeObject } from '../../../../schema/object.ts';
@@ -7,6 +8,7 @@ import { type Context, OperationError } from '../../../base/context.ts';
 import { nullIfMissing, unlessForbidden } from '../../../base/reads.ts';
 import { listed, plural } from '../../../base/text.ts';
 import { nameOf } from '../../../workload/objects.ts';
+import { isReleaseRecord } from '../../application/objects.ts';
 import { withoutManagers } from '../../field-managers.ts';
 import type { Backup } from '../../format.ts';
 import { clusterOf } from '../../history/lineage.ts';
@@ -93,7 +95,12 @@ export async function secretsFor(
   const needed = secretsNeeded(restored);
   const ownNames = own.filter(isSecret).map(nameOf);
   const isShared = (each: KubeObject): boolean => needed.includes(nameOf(each)) && !ownNames.includes(nameOf(each));
-  const saved = [...own.filter(isSecret), ...peers.filter(isSecret).filter(isShared)];
+  // Helm's record cannot be supplied by hand. `helm upgrade --install` adopts the objects without it.
+  const isLostRecord = (each: KubeObject): boolean => isReleaseRecord(each) && !hasValues(each);
+  const saved = [
+    ...own.filter((each) => isSecret(each) && !isLostRecord(each)),
+    ...peers.filter(isSecret).filter(isShared),
+  ];
   const replacing = test || oldSecrets ? own.filter(hasValues).map(nameOf) : [];
   const others = [...new Set([...ownNames, ...needed])].filter((name) => !replacing.includes(name));
   const find = async (name: string) =>
