@@ -1,4 +1,5 @@
 // `restore --in-place` of a real PostgreSQL is killed, and made to fail. psql is the witness. It also runs on the test bed.
+
 import { execFileSync } from 'node:child_process';
 import { cpSync, readdirSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
@@ -6,8 +7,10 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { CONFIG_MAPS, PERSISTENT_VOLUME_CLAIMS, STATEFUL_SETS, STORAGE_CLASSES } from '../../src/client/resources.ts';
 import { hasPostgres } from '../rig/backups/postgres.ts';
 import { cluster, home, install, LANES, STRIDE, start } from '../rig/backups/shop.ts';
-import { canRun, KEY_FILE } from '../rig/backups/site.ts';
+import { canRun, KEY_FILE, statefulSet } from '../rig/backups/site.ts';
 import { connect } from '../rig/database.ts';
+import { backUp, restore } from '../rig/databases/commands.ts';
+import { manifestOf } from '../rig/kubectl.ts';
 import { has } from '../rig/process.ts';
 import { retry, until } from '../rig/waiting.ts';
 
@@ -166,6 +169,44 @@ describe.skipIf(!canRun || !hasPostgres).concurrent('a restore in place', { time
     expect(await logsIn('test')).toContain('password authentication failed');
   });
 
+  it("goes on with the database's own archive, in which no file collides", async (test) => {
+    const shop = await install('archive', test, ({ template: { spec } }) => {
+      // The server's log stands for the archive, because no volume outlasts the restores.
+      spec.containers[0].args.push('-c', 'archive_mode=on', '-c', 'archive_command=echo archived %f >&2');
+    });
+    await shop.save();
+    for (const timeline of ['00000002', '00000003']) {
+      const { warnings } = await shop.restore(['--no-safety-copy']);
+      expect(warnings.join()).not.toContain('archive_mode');
+      await shop.sql('select txid_current(); select pg_switch_wal(); checkpoint');
+      const archived = async () => (await shop.kube.ok(['logs', 'db-0'])).match(/(?<=archived )0\S+/g) ?? [];
+      await until('a segment is archived', async () => (await archived()).some((file) => file.length === 24));
+      expect(await archived()).toContain(`${timeline}.history`);
+      expect((await archived()).filter((file) => !file.startsWith(timeline))).toEqual([]);
+    }
+  });
+
+  it.skipIf(!has('redis-server'))('saves every acknowledged write of a Redis without persistence', async (test) => {
+    const [kube, store] = [cluster.kube.in(`memory-${process.pid}`), join(home, 'memory')];
+    const command = ['redis-server', '--dir', '/data', '--save', '', '--protected-mode', 'no'];
+    const readinessProbe = { tcpSocket: { port: 6379 }, periodSeconds: 1 };
+    const objects = statefulSet('db', { container: { image: 'redis:7.0', command, readinessProbe } });
+    await kube.ok(['create', 'namespace', kube.namespace]);
+    test.onTestFinished(async () => void (await kube.ok(['delete', 'namespace', kube.namespace, '--wait=false'])));
+    await kube.ok(['create', '--validate=false', '-f', '-'], { input: manifestOf(objects) });
+    await kube.ok(['rollout', 'status', 'sts/db']);
+    await backUp(kube, 'sts/db', store);
+    // It ends with its connection, and so never writes to the restored server.
+    const write = 'until redis-cli -h db-0.db ping; do sleep 1; done; redis-cli -h db-0.db -r -1 -i 0.01 incr n';
+    await kube.ok(['run', 'writer', '--image=redis:7.0', '--restart=Never', '--command', '--', 'sh', '-c', write]);
+    const acknowledged = async () => Number((await kube.ok(['logs', 'writer'])).match(/^\d+$/gm)?.at(-1));
+    await until('it writes', acknowledged);
+    const { safetyCopy } = await restore(kube, join(store, 'db'), '--in-place', '--overwrite');
+    const last = await acknowledged();
+    await restore(kube, safetyCopy, '--name', 'before');
+    expect(Number(await kube.ok(['exec', 'before-0', '--', 'redis-cli', 'get', 'n']))).toBeGreaterThanOrEqual(last);
+  });
+
   it('keeps the old volumes if the restored database is later reinitialized', async (test) => {
     const shop = await install('emptied', test);
     await shop.save();
@@ -205,7 +246,9 @@ describe.skipIf(!canRun || !hasPostgres).concurrent('a restore in place', { time
     await shop.save();
     await shop.sql("copy (select where false) to program 'mkdir /scratch/space'");
     await shop.sql("create tablespace space location '/scratch/space'");
-    const [, files] = /previous volumes are in (\S+)/.exec((await shop.restore([])).warnings.join('\n'));
+    const { code, stderr } = await shop.start(['restore', join(shop.store, 'db'), '--in-place']).done;
+    expect(code, stderr).toBe(0);
+    const [, files] = /previous volumes are in (\S+)/.exec(stderr);
     expect(readdirSync(files)).toContain('volume.data-db-0.tar');
   });
 

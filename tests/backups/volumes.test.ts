@@ -4,6 +4,7 @@ import { basename, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { canRun, KEY_FILE, leftovers, SHELL_LESS, Site, statefulSet } from '../rig/backups/site.ts';
+import { harmed } from '../rig/cli.ts';
 import type { Kube } from '../rig/kubectl.ts';
 import { until } from '../rig/waiting.ts';
 
@@ -180,7 +181,7 @@ describe.skipIf(!canRun)('a set with an unknown image that has no shell', () => 
     const saved = parse(readFileSync(description, 'utf8'));
     const testFailedAt = '2026-01-15T00:00:00Z';
     writeFileSync(description, JSON.stringify({ ...saved, status: { ...saved.status, testFailedAt } }));
-    await site.run('restore', path, '--test-in', 'strict-tests', '--key-file', KEY_FILE, '--no-start');
+    await harmed(site.run('restore', path, '--test-in', 'strict-tests', '--key-file', KEY_FILE, '--no-start'));
     expect(parse(readFileSync(description, 'utf8')).status.testFailedAt).toBe(testFailedAt);
   });
 });

@@ -3,7 +3,7 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { perdure } from '../rig/cli.ts';
+import { harmed, perdure } from '../rig/cli.ts';
 import { type Cluster, kubectl, startCluster } from '../rig/cluster.ts';
 import { backUp, psqlIn, restore } from '../rig/databases/commands.ts';
 import { hasPostgres } from '../rig/databases/postgres.ts';
@@ -137,7 +137,7 @@ describe.skipIf(kubectl === undefined || !hasPostgres || redis === null)('the ch
     await backUp(cluster.kube, 'sts/pg', store, '--log');
     await sql('drop database closed');
     await sql('drop table u');
-    expect(await test(join(store, 'pg'))).toMatchObject({
+    expect(await harmed(test(join(store, 'pg')))).toMatchObject({
       verified: false,
       notRestored: [{ name: 'unlogged table postgres.public.u' }],
     });

@@ -274,8 +274,7 @@ describe.skipIf(kubectl === undefined || lacks !== '')(`Patroni in three zones, 
   it('is restored to a moment between two switchovers, where its former members have left their lock', async () => {
     await kube.ok(['delete', 'datapolicy/pg', 'sts/pg', '--cascade=foreground']);
     await kube.ok(['delete', 'pvc', '--all']);
-    const { warnings } = await restore(kube, `${store}/pg`, '--at', moment);
-    expect(warnings.join()).toContain('deleted configmaps/pg-sync');
+    await restore(kube, `${store}/pg`, '--at', moment);
     await holdsExactly(kube, moment);
     await settled(kube, 3);
   });

@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { perdure } from '../rig/cli.ts';
+import { harmed, perdure } from '../rig/cli.ts';
 import { kubectl, startCluster } from '../rig/cluster.ts';
 import { parseManifests } from '../rig/database.ts';
 import { backUp, psqlIn, restore } from '../rig/databases/commands.ts';
@@ -145,7 +145,7 @@ describe.skipIf(kubectl === undefined || !hasPostgres)("PostgreSQL's log", () =>
     await save();
     await ship();
     expect((await list()).histories).toMatchObject([{ windows: [{}, {}] }]);
-    expect((await restore(copy, latest)).warnings.join()).toContain('db-0 cannot commit');
+    expect((await harmed(restore(copy, latest))).warnings.join()).toContain('db-0 cannot commit');
     expect(await sql('select sum(n) from t', copy)).toBe('15001');
   });
 

@@ -147,13 +147,14 @@ describe.skipIf(kubectl === undefined || !hasPostgres)('PostgreSQL with its log'
     expect(Date.parse(holdsUntil)).toBeLessThan(Date.parse(await committed(212)));
     const reaches = "select current_setting('archive_mode'), subenabled from pg_subscription";
     expect([await sql(reaches), await sql(reaches, all)]).toEqual(['on|t', 'off|f']);
+    expect(await sql('show cron.launch_active_jobs', all)).toBe('0');
+    await expect(restore(kube, `${store}/db`, '--in-place')).rejects.toThrow('--accept replication-progress');
     expect(warnings.join()).toMatch(/archive_mode is off.*subscription orders is disabled/);
     await expect(backUp(all, 'sts/db', store, '--log')).rejects.toThrow('has no base backup of this set');
   });
 
   it('restores a backup that is named as it was', async () => {
-    const { holdsUntil, warnings } = await restore(within('named'), base.path);
-    expect(warnings.join()).toContain('is not replayed');
+    const { holdsUntil } = await restore(within('named'), base.path);
     expect(await rows(within('named'))).toBe('10|10');
     expect(Date.parse(holdsUntil)).toBeLessThan(Date.parse(await committed(11)));
     await kube.ok(['delete', 'namespace', 'moment', 'all', 'named', '--wait=false']);
@@ -184,7 +185,8 @@ describe.skipIf(kubectl === undefined || !hasPostgres)('PostgreSQL with its log'
     writeFileSync(description, forged);
     for (const [at, says] of [
       [[], 'could only be replayed to'],
-      [['--at', await committed(200)], 'recovery ended before configured recovery target'],
+      [['--at', await committed(200)], '--accept other-data'],
+      [['--at', await committed(200), '--accept', 'other-data'], 'recovery ended before configured recovery target'],
     ] as const) {
       await expect(restore(within('damaged'), `${store}/db`, ...at)).rejects.toThrow(says);
       await until(

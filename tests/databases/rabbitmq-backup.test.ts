@@ -133,8 +133,8 @@ describe.skipIf(!kubectl || !image)('the backup of RabbitMQ', () => {
     const { retention } = await rig.backUp(rig.store(), '--keep=1');
     expect([existsSync(stopped), retention.backups[0].change.reason]).toEqual([true, 'SmallerScope']);
 
-    const moved = await restore(rig.in('moved').kube, stopped, '--source-is-gone', '--dry-run');
-    expect(moved.warnings).toContainEqual(expect.stringContaining('node name'));
+    const moved = restore(rig.in('moved').kube, stopped, '--source-is-gone', '--dry-run');
+    await expect(moved).rejects.toThrow(/node name.*--accept other-data/);
 
     await destroy(source);
     await restore(source.kube, stopped);

@@ -75,7 +75,9 @@ describe.skipIf(kubectl === undefined)('a backup', () => {
     expect(deleted).toEqual([earlier]);
     expect(path).toContain(`${elsewhere()}/${SET}-`);
     const [moment, place] = [new Date(Date.now() + 60_000).toISOString(), ['--key-file', key, '-n', 'again']];
-    expect(await perdure.command(['restore', `${elsewhere()}/${SET}`, '--at', moment, ...place])).toMatch(
+    const later = ['restore', `${elsewhere()}/${SET}`, '--at', moment, ...place];
+    await expect(perdure.command(later)).rejects.toThrow('no log reaches');
+    expect(await perdure.command([...later, '--accept', 'other-data'])).toMatch(
       /, with all data until \S+Z, \d+\w* before \S+Z and \w+ before the restore/,
     );
     const again = new Kube(kubectl!, perdure.kubeconfig, 'again');

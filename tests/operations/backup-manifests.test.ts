@@ -17,7 +17,8 @@ const service = (metadata: object, selector?: object) => ({
   metadata,
   spec: { selector, ports: [{ port: 1 }] },
 });
-const { name: _, reports: __, requires: ___, derive: ____, ...spec } = patroni;
+const { name: _, reports: __, requires: ___, derive: ____, ...builtIn } = patroni;
+const spec = { ...builtIn, backup: { ...builtIn.backup, accounts: undefined, adoptPassword: undefined } };
 let source: TestCluster;
 let other: TestCluster;
 

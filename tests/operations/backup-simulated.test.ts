@@ -62,6 +62,19 @@ const save = (options = {}, change = (context) => context) =>
 const request = (options: object) => ({ backup: { store: cluster.store, name: 'db' }, ...options });
 const load = (options: object, change = (context) => context) =>
   cluster.operate((context) => restore(request(options), change(context)));
+/** The result, with the kinds of its warnings and harms. */
+async function loadWithKinds(options: object, change = (context) => context) {
+  const kinds: string[] = [];
+  const result = await load(options, (context) => {
+    const changed = change(context);
+    const onProgress = (progress) => {
+      if (progress.kind === 'warning') kinds.push(progress.category);
+      return changed.onProgress?.(progress);
+    };
+    return { ...changed, onProgress };
+  });
+  return { ...result, kinds };
+}
 const states = async () => (await listBackups(cluster.store)).map(({ state }) => state);
 
 /** Edits the stored manifests, as a user might, so that the restored pods behave otherwise than the source's. */
@@ -167,6 +180,18 @@ it('backs up, tests and restores in virtual time', async () => {
   expect([await cluster.pod('db-0', 'copy').rows(), await objectsIn('copy')]).toEqual([ROWS, RESTORED]);
 });
 
+it('refuses a time that no log reaches, and otherwise warns of nothing', async () => {
+  await source();
+  const { status } = await save();
+  await cluster.advance(60_000);
+  const at = new Date(Date.parse(status.endedAt) + 30_000).toISOString();
+  await expect(load({ namespace: 'copy', at })).rejects.toThrow(/no log reaches.*--accept other-data/);
+  expect(await objectsIn('copy')).toEqual([]);
+  expect((await loadWithKinds({ namespace: 'copy', at, accept: ['other-data'] })).kinds).toEqual(['accepted']);
+  for (const options of [{ test: true }, { namespace: 'other' }, { inPlace: true }])
+    expect((await load(options)).warnings).toEqual([]);
+});
+
 it('asks for volumes like real disks in a test, and only there', async () => {
   await source();
   await save();
@@ -262,6 +287,7 @@ describe('a backup that is not whole', () => {
     });
     await expect(load({ testIn: 'tests' }, loseRows)).rejects.toThrow('rows has 49, expected at least 50');
     expect([await states(), await objectsIn('tests')]).toEqual([['TestFailed'], []]);
+    await expect(load({ namespace: 'copy' })).rejects.toThrow(/failed its test.*--accept other-data/);
     await load({ testIn: 'tests' });
     expect(await states()).toEqual(['Verified']);
   });
@@ -272,7 +298,8 @@ describe('a backup that is not whole', () => {
     onTestFinished(() => void Object.assign(commands, { verbatim: true }));
     await source();
     await save();
-    expect(await load({ test: true })).toMatchObject({
+    expect(await loadWithKinds({ test: true })).toMatchObject({
+      kinds: ['wrong-result'],
       verified: false,
       evidence: 'counted',
       text: expect.stringMatching(/^counted: /),
@@ -283,7 +310,8 @@ describe('a backup that is not whole', () => {
   it('is not called verified if nothing was compared', async () => {
     await source();
     await save({ counts: false });
-    expect(await load({ test: true })).toMatchObject({
+    expect(await loadWithKinds({ test: true })).toMatchObject({
+      kinds: ['wrong-result'],
       verified: false,
       text: expect.stringMatching(/^contents unknown/),
     });
@@ -306,7 +334,8 @@ describe('a restore whose clients delete rows', () => {
     await expect(load(IN_PLACE, deleting(1))).rejects.toThrow('rows has 49');
     await ready('default');
     await load({ test: true });
-    const result = await load(IN_PLACE, deleting(1));
+    const result = await loadWithKinds(IN_PLACE, deleting(1));
+    expect(result.kinds).toContain('wrong-result');
     expect(result).toMatchObject(UNVERIFIED);
     const release = (context) => releaseVolumes({ namespace: 'default', name: result.keptVolumes }, context);
     await expect(cluster.operate(release)).rejects.toThrow('may have data');

@@ -184,10 +184,67 @@ describe('the isolation of a copy', () => {
     expect(warnings.some((each) => each.includes('from DNS'))).toBe(!allows);
   });
 
+  it('allows only its namespace and DNS, unless the user accepts more', async () => {
+    await save();
+    await load({ namespace: 'copy' });
+    const { egress } = (await get(NETWORK_POLICIES, 'perdure-copy-db')).spec;
+    expect(egress).toEqual([
+      { to: [{ podSelector: {} }] },
+      { ports: ['UDP', 'TCP'].map((protocol) => ({ protocol, port: 53 })) },
+    ]);
+    await load({ namespace: 'open', accept: ['open-network'] });
+    expect(await policies('open')).toEqual([]);
+  });
+
+  it("drops a saved rule for its source's bucket", async () => {
+    const bucket = { to: [{ ipBlock: { cidr: '192.0.2.0/24' } }], ports: [{ port: 443 }] };
+    await cluster.apply(policy('default', { matchLabels: { app: 'db' } }, [bucket]));
+    await save();
+    await load({ namespace: 'copy' });
+    expect((await get(NETWORK_POLICIES, 'egress')).spec.egress ?? []).toEqual([]);
+  });
+
   it('allows nothing that the target namespace denies', async () => {
     await save();
     await cluster.apply(policy('copy', {}, []));
     await load({ namespace: 'copy' });
     expect(await policies()).toEqual(['egress']);
+  });
+});
+
+describe('the network rules of a restored database', () => {
+  const admitting = (app: string, podSelector = {}, namespace = 'default') => ({
+    ...object(
+      'NetworkPolicy',
+      app,
+      { spec: { podSelector, ingress: [{ from: [{ podSelector: { matchLabels: { app } } }] }] } },
+      namespace,
+    ),
+    apiVersion: 'networking.k8s.io/v1',
+  });
+  const admitted = async (namespace: string) =>
+    (await list(NETWORK_POLICIES, namespace))
+      .flatMap(({ spec }) => spec.ingress ?? [])
+      .map(({ from }) => from[0].podSelector.matchLabels.app);
+  const revoke = (name: string) => cluster.client.delete({ ...NETWORK_POLICIES, namespace: 'default' }, name);
+
+  it('are as closed as those of its whole namespace, unless the target has its own', async () => {
+    await cluster.apply([admitting('web'), admitting('theirs', {}, 'copy')]);
+    await save();
+    await load({ namespace: 'new', sourceIsGone: true });
+    await load({ namespace: 'copy', sourceIsGone: true });
+    expect([await admitted('new'), await admitted('copy')]).toEqual([['db', 'web'], ['theirs']]);
+  });
+
+  it('stay as they are now, in place and from an older backup', async () => {
+    const own = { matchLabels: { app: 'db' } };
+    await cluster.apply([admitting('former', own), admitting('web', own)]);
+    const older = { store: cluster.store, name: (await save()).metadata.name };
+    await revoke('former');
+    await cluster.advance(5000);
+    await save();
+    await load({ backup: older, namespace: 'new', sourceIsGone: true });
+    await load({ backup: older, inPlace: true });
+    expect([await admitted('new'), await admitted('default')]).toEqual([['web'], ['web']]);
   });
 });

@@ -481,21 +481,14 @@ it('refuses a claim that a finished pod still holds', async () => {
   await expect(run(restore, inPlace())).rejects.toThrow('pod dump also uses claim data-db-1');
 });
 
-it('says so beforehand if it has to overwrite', async () => {
+it('overwrites a static volume only on request', async () => {
   await install();
   await cluster.client.patch(VOLUMES, (await get(CLAIMS, 'data-db-1')).spec.volumeName, 'merge', {
     metadata: { annotations: null },
   });
-  const { steps, warnings } = await run(planRestore, inPlace());
-  expect([steps[1].name, steps[2].name, warnings]).toEqual([
-    'safety-copy',
-    'clear',
-    [
-      expect.stringContaining('static volume'),
-      expect.stringContaining('replace ConfigMap db and Secret db'),
-      expect.stringContaining('A dry run does not try that backup'),
-    ],
-  ]);
+  await expect(run(restore, inPlace())).rejects.toThrow(/static volume.*--overwrite/);
+  const { steps } = await run(planRestore, { ...inPlace(), overwrite: true });
+  expect([steps[1].name, steps[2].name]).toEqual(['safety-copy', 'clear']);
 });
 
 it('swaps the claim of a Deployment', async () => {

@@ -24,3 +24,10 @@ export function perdure(...args: readonly string[]): Promise<string> {
   const preload = process.env.PERDURE_IMITATE && 'tests/platforms/imitate.mjs';
   return stdoutOf(startCli(args, { preload, timeoutMs: args[0] === 'backup' ? BACKUP_TIMEOUT_MS : 0 }));
 }
+
+/** The JSON result of a command that must finish, and exit with 2 because it has found a harm. */
+export const harmed = (running: Promise<unknown>) =>
+  running.then(
+    () => Promise.reject(new Error('it exited with 0, not with 2')),
+    (error) => (error.code === 2 ? JSON.parse(error.stdout) : Promise.reject(error)),
+  );

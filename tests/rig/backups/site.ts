@@ -152,7 +152,7 @@ export class Site {
   /** The JSON result of a command. Rejects with its stderr. */
   async run(...args: string[]) {
     const { stdout, stderr, code } = await this.spawn(...args, '-o', 'json').done;
-    if (code !== 0) throw new Error(stderr);
+    if (code !== 0) throw Object.assign(new Error(stderr), { code, stdout });
     return JSON.parse(stdout);
   }
 

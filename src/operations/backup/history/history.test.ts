@@ -10,7 +10,7 @@ import { surveyLog } from '../log-summary/survey.ts';
 import { doubtsAbout } from '../restore/find.ts';
 import { prune } from '../retention/prune.ts';
 import { nameOf } from '../select.ts';
-import { logAfter, leaderChangeIn } from '../stored-log.ts';
+import { leaderChangeIn, logAfter } from '../stored-log.ts';
 import { historyIdOf } from './histories.ts';
 import { lineageOf } from './lineage.ts';
 import { chainAfter } from './links.ts';
@@ -55,6 +55,9 @@ class Store extends MemoryBackupStore {
   }
 }
 
+const shortfallsOf = async (store, backup) =>
+  (await doubtsAbout({ stored: { store, backup } }, {}, backup.status.holdsUntil)).shortfalls;
+
 describe('recovery windows', () => {
   it.each([
     ['backup.yaml', 'Missing', true, 60],
@@ -94,7 +97,7 @@ describe('recovery windows', () => {
     const [backup, { metadata }] = [store.base(0), store.base(5)];
     await store.remove(metadata.name, ['data', 'manifests.yaml']);
     expect((await listStore(store)).backups.map(({ state }) => state)).toEqual(['Damaged', 'Stored']);
-    expect(await doubtsAbout({ stored: { store, backup } }, {})).toEqual([expect.stringContaining(metadata.name)]);
+    expect(await shortfallsOf(store, backup)).toEqual([expect.stringContaining(metadata.name)]);
   });
 
   it('end where a restore is refused, before it loads anything', async () => {
@@ -110,7 +113,7 @@ describe('recovery windows', () => {
     const [backup, { metadata }] = [store.base(0), store.base(5)];
     await store.replace(metadata.name, 'backup.yaml', 'junk');
     expect((await listStore(store)).unreadable).toEqual([expect.stringContaining(metadata.name)]);
-    expect(await doubtsAbout({ stored: { store, backup } }, {})).toEqual([expect.stringContaining(metadata.name)]);
+    expect(await shortfallsOf(store, backup)).toEqual([expect.stringContaining(metadata.name)]);
   });
 
   it('leave out a log that failed its test, even if an older backup reaches it', async () => {
@@ -180,7 +183,7 @@ describe('the summary of a log', () => {
 
   it('lets a restore notice that the end of the log was deleted', async () => {
     const { store } = await summarized(10);
-    const doubts = () => doubtsAbout({ stored: { store, backup: store.base(0) } }, {});
+    const doubts = () => shortfallsOf(store, store.base(0));
     expect(await doubts()).toEqual([]);
     await store.remove('log.db.a.d.1-10-0000', ['backup.yaml', 'data', 'manifests.yaml']);
     expect(await doubts()).toEqual([expect.stringContaining(time(10))]);
@@ -287,7 +290,7 @@ describe('after a restore', () => {
       ['two', restored, source],
     ]) {
       expect(await chosen(cluster)).toBe(backup.metadata.name);
-      const [doubt] = await doubtsAbout({ stored: { store, backup } }, {});
+      const [doubt] = (await doubtsAbout({ stored: { store, backup } }, {})).alternatives;
       expect(doubt).toContain(`--history ${historyIdOf(other)}`);
       expect(await chosen(cluster, undefined, { history: historyIdOf(other) })).toBe(other.metadata.name);
     }

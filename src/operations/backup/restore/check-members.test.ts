@@ -6,21 +6,21 @@ vi.mock('../../workload/database.ts', () => ({ workloadOf: async () => ({ profil
 
 const set = { apiVersion: 'apps/v1', kind: 'StatefulSet', metadata: { name: 'db' } };
 
-/** Returns the warnings. Each reading of the clock is a minute later, so no demotion is awaited. */
+/** Returns the harms. Each reading of the clock is a minute later, so no demotion is awaited. */
 async function checked(...roles) {
   const members = roles.map((role, at) => ({ name: `db-${at}`, role, ...(role === null && { silent: 'timeout' }) }));
   vi.mocked(queryWhole).mockResolvedValue({ members });
-  const warnings = [];
+  const harms = [];
   let minutes = 0;
   const clock = { monotonic: () => 60_000 * minutes++ };
-  const context = { clock, client: { get: async () => set }, warn: (text) => warnings.push(text) };
+  const context = { clock, client: { get: async () => set }, harm: (_, text) => harms.push(text) };
   await checkNotSplit({ context, target: { namespace: 'shop', set }, found: { checks: [] } });
-  return warnings;
+  return harms;
 }
 
 it('accepts one leader', async () => expect(await checked('leader', 'follower')).toEqual([]));
 
 it('fails if two members lead', () => expect(checked('leader', 'leader')).rejects.toThrow('all leaders but one'));
 
-it('warns if a member does not answer', async () =>
+it('is unconfirmed if a member does not answer', async () =>
   expect(await checked('leader', null)).toEqual([expect.stringContaining('not known whether several lead')]));

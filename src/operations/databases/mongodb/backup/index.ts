@@ -1,6 +1,7 @@
 import type { BackupProfile } from '../../backup-profile.ts';
 import { assign, shell } from '../../shell/script.ts';
 import { LOGIN, withConnect } from '../client.ts';
+import adoptPassword from './adopt-password.sh?raw' with { type: 'text' };
 import count from './count.js?raw' with { type: 'text' };
 import dump from './dump.sh?raw' with { type: 'text' };
 import durableWrite from './durable-write.js?raw' with { type: 'text' };
@@ -26,6 +27,9 @@ row(...(all.length === 0 ? ['skipped', 'there are no collections'] : ['detail', 
  */
 const QUERY = `db = admin.getSiblingDB(env.PERDURE_DATABASE || 'test');`;
 
+const SET_PASSWORD = `const { admin } = open(LOCAL);
+if (admin.runCommand({ usersInfo: env.account }).users.length > 0) admin.runCommand({ updateUser: env.account, pwd: env.new });`;
+
 const DUMP = shell([
   ...LOGIN,
   'set -e',
@@ -45,6 +49,7 @@ export const mongodbBackup: BackupProfile = {
   save: DUMP,
   count: inServer(count, '{state}', '{checksums}'),
   load: onFiles('load', [assign('stage', withConnect(stages)), load]),
+  adoptPassword: onFiles('password', [assign('script', withConnect(SET_PASSWORD)), adoptPassword]),
   log: oplog,
   read: DUMP,
   checks: [{ name: 'validate', stage: 'server', command: inServer(VALIDATE) }],

@@ -11,7 +11,7 @@ export const inServer = (script: string, ...args: readonly string[]): readonly s
   shell([...LOGIN, 'export PERDURE_REQUEST="$1" PERDURE_CHECKSUMS="$2"', mongosh(helpers + script)], ...args);
 
 /** Builds a command that runs on the restored files. */
-export const onFiles = (step: 'load' | 'replay', scripts: readonly string[]): readonly string[] =>
+export const onFiles = (step: 'load' | 'replay' | 'password', scripts: readonly string[]): readonly string[] =>
   shell(
     [ROWS, ...LOGIN, `set -e; step=${step} LOCATIONS=$1 host=$2`, temporaryServer, ...scripts],
     '{locations}',
