@@ -18,7 +18,7 @@ const service = (metadata: object, selector?: object) => ({
   spec: { selector, ports: [{ port: 1 }] },
 });
 const { name: _, reports: __, requires: ___, derive: ____, ...builtIn } = patroni;
-const spec = { ...builtIn, backup: { ...builtIn.backup, accounts: undefined, adoptPassword: undefined } };
+const spec = JSON.parse(JSON.stringify({ ...builtIn, backup: { ...builtIn.backup, accounts: undefined, adoptPassword: undefined } }));
 let source: TestCluster;
 let other: TestCluster;
 
