@@ -1,6 +1,4 @@
 // What an earlier release left in a user's cluster has to be read and finished by every later one.
-import { readFileSync } from 'node:fs';
-import { gunzipSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
 import { targetOf } from '../../src/client/target-of.ts';
 import {
@@ -16,35 +14,20 @@ import { inCluster } from '../../src/operations/jobs/in-cluster.ts';
 import { storageClass } from '../sequences/chart.ts';
 import { Process } from '../sequences/process.ts';
 import { Scene } from '../sequences/scene.ts';
+import { clustersIn, loaderFor, unbound } from './load-records.ts';
 
-const clustersIn = (directory) =>
-  JSON.parse(gunzipSync(readFileSync(new URL(`${directory}/clusters.json.gz`, import.meta.url))).toString());
 const [FORMAT_1, WITH_LEDGER] = ['records-1', 'records-2'].map(clustersIn);
 const DB = { namespace: 'default', name: 'db', timeoutMs: 60_000 };
 
 async function load(scene, { volumes, claims, heldPods, sets, records, data, store }) {
   const { client } = scene.world;
-  const uids = new Map();
-  const remapped = (object) =>
-    JSON.parse(JSON.stringify(object).replace(/(?<!pvc-)\b[\da-f]{8}-[\da-f-]{27}/g, (uid) => uids.get(uid) ?? uid));
-  async function create(object) {
-    const { status: _, metadata, ...rest } = remapped(object);
-    const { name, namespace, labels, annotations, finalizers, deletionTimestamp } = metadata;
-    const copy = { ...rest, metadata: { name, namespace, labels, annotations, finalizers } };
-    uids.set(object.metadata.uid, (await client.create(targetOf(copy), copy)).metadata.uid);
-    if (deletionTimestamp) await client.delete(targetOf(copy), name, { gracePeriodSeconds: 0 });
-  }
+  const { create, remapped } = loaderFor(scene);
   await scene.until(() => scene.database.object('core/serviceaccounts', 'default'), 60_000);
   for (const name of ['fast', 'cheap']) await scene.apply(storageClass(name));
   await scene.applyServices('app');
   for (const [key, content] of Object.entries(data)) scene.database.volumes.set(key, { key, data: content });
   for (const [path, text] of Object.entries(store)) scene.store.files.set(path, Buffer.from(text));
   await create(records.find(({ kind }) => kind === 'Secret'));
-  // The claims are created unbound, so that the controller binds them to the volumes that follow.
-  const unbound = ({ metadata, ...claim }) => {
-    const annotations = Object.entries(metadata.annotations).filter(([key]) => !key.startsWith('pv.kubernetes.io/'));
-    return { ...claim, metadata: { ...metadata, annotations: Object.fromEntries(annotations) } };
-  };
   for (const object of [...heldPods, ...claims.map(unbound), ...volumes, ...sets]) await create(object);
   // A recreated StatefulSet has its own UID in an annotation.
   for (const set of sets)
