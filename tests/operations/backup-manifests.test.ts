@@ -18,7 +18,8 @@ const service = (metadata: object, selector?: object) => ({
   spec: { selector, ports: [{ port: 1 }] },
 });
 const { name: _, reports: __, requires: ___, derive: ____, ...builtIn } = patroni;
-const spec = JSON.parse(JSON.stringify({ ...builtIn, backup: { ...builtIn.backup, accounts: undefined, adoptPassword: undefined } }));
+const { accounts: _accounts, adoptPassword: _password, volatile: _volatile, ...declarable } = builtIn.backup;
+const spec = JSON.parse(JSON.stringify({ ...builtIn, backup: declarable }));
 let source: TestCluster;
 let other: TestCluster;
 
@@ -86,7 +87,9 @@ it('a restore goes by the profile in the backup, and says what the cluster canno
   const context = contextOf({ client: other.client });
   await applyPolicy(context, await task('default'));
   expect((await other.client.get(DATA_PROFILES, 'mine')).spec).toEqual(spec);
-  expect(context.warnings).toEqual(['DataPolicy pg was not restored: its CRD is not installed']);
+  expect(context.warnings).toEqual([
+    expect.stringContaining('DataPolicy pg could not be created: its CRD is not installed'),
+  ]);
 });
 
 it('a restore is refused where it would meet its source', async () => {

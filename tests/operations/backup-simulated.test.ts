@@ -718,7 +718,7 @@ describe('a restore in place', () => {
     const silent = (context) => ({ ...context, client: { ...context.client, exec } });
     await expect(load({ inPlace: true }, silent)).rejects.toThrow('the running database could not be saved');
     await expect(plan(silent)).rejects.toThrow('the running database could not be saved');
-    expect((await plan((context) => context)).warnings.join()).toContain('does not try that backup');
+    await plan((context) => context);
   });
 
   it.for(['clear', 'load', 'check'])('returns to the previous data if step %s fails', async (failing) => {

@@ -105,6 +105,12 @@ const ready = () =>
 const rows = (pod = 'db-0') => cluster.pod(pod, namespace).rows();
 const run = (operation, options, change = (context) => context) =>
   cluster.operate((context) => operation({ namespace, ...options }, change(context)));
+async function notesOf(operation, options) {
+  const notes: string[] = [];
+  const onProgress = ({ kind, message }) => kind === 'note' && notes.push(message);
+  await run(operation, options, (context) => ({ ...context, onProgress }));
+  return notes.join('\n');
+}
 const save = (options = {}) =>
   run(backup, { name: 'db', store: cluster.store, withSecrets: true, keyFile, ...options });
 // Simulated pods run no tar, so tests/backups covers the safety copy.
@@ -487,7 +493,7 @@ it('overwrites a static volume only on request', async () => {
     metadata: { annotations: null },
   });
   await expect(run(restore, inPlace())).rejects.toThrow(/static volume.*--overwrite/);
-  const { steps } = await run(planRestore, { ...inPlace(), overwrite: true });
+  const { steps } = await run(planRestore, { ...inPlace(), overwrite: true, safetyCopy: true });
   expect([steps[1].name, steps[2].name]).toEqual(['safety-copy', 'clear']);
 });
 
@@ -875,7 +881,7 @@ it('names the objects that it replaces, and puts a PodDisruptionBudget back', as
   await cluster.advance(5000);
   await save();
   await cluster.client.patch(here(BUDGETS), 'db', 'merge', { spec: { maxUnavailable: 2 } });
-  expect((await run(restore, inPlace())).warnings).toContain("the backup's versions replace PodDisruptionBudget db");
+  expect(await notesOf(restore, inPlace())).toContain("the backup's versions replace PodDisruptionBudget db");
   await goBack();
   expect([await inService(), (await get(BUDGETS)).spec.maxUnavailable]).toEqual([LATER, 2]);
 });
@@ -904,14 +910,15 @@ it('keeps the present Secret, also on the way back', async () => {
   expect(await inService()).toEqual({ ...LATER, password: 'newest' });
 });
 
-it('warns beforehand about the backup of another workload', async () => {
-  const warnings = async () => (await run(planRestore, inPlace())).warnings.join();
+it('says beforehand that it is the backup of another workload', async () => {
   await install();
   const source = namespace;
   namespace = 'default';
   await applyAsHelm(...configuration('saved'), workload());
   await ready();
-  expect(await warnings()).toContain(`a backup of ${source}/db, but it replaces the data of default/db`);
+  expect(await notesOf(planRestore, inPlace())).toContain(
+    `a backup of ${source}/db, but it replaces the data of default/db`,
+  );
 });
 
 describe('the writes that older data has replaced', () => {
@@ -941,10 +948,10 @@ describe('the writes that older data has replaced', () => {
     await expect(release(`other://${copy}`)).rejects.toThrow('a store must be');
     await expect(release(`restic:/nowhere/${copy}`)).rejects.toThrow('only if you name it');
     await expect(release(`s3://bucket/${copy}0`, store)).rejects.toThrow('it is not there');
-    const bytes = store.files.get(`${copy}/data`);
-    store.files.set(`${copy}/data`, Buffer.alloc(bytes.length));
+    const bytes = store.files.get(`${copy}/data.age`);
+    store.files.set(`${copy}/data.age`, Buffer.alloc(bytes.length));
     await expect(release(`s3://bucket/${copy}`, store)).rejects.toThrow('SHA-256 mismatch');
-    store.files.set(`${copy}/data`, bytes);
+    store.files.set(`${copy}/data.age`, bytes);
     const scale = (replicas) => cluster.client.patch(here(STATEFUL_SETS), 'db', 'merge', { spec: { replicas } });
     const changing = Object.assign(Object.create(store), {
       address: (each) => store.address(each),

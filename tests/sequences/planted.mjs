@@ -8,7 +8,7 @@ export const PLANTED = {
   'outdated-secret': bug(
     'a restore takes its Secrets from the base, and its data from the log',
     after('hasLog', 'password', '(in-place|after-loss)'),
-    ['backup/backup-log.ts', 'await manifestsOfPiece(context, source, backup)', '{ manifests: [] }'],
+    ['backup/backup-log.ts', 'await manifestsOfPiece(context, source, backup, destination)', '{ manifests: [] }'],
   ),
   'mixed-branches': bug(
     'the log of a volume that was rolled back continues the stored one',

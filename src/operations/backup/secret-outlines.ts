@@ -12,7 +12,7 @@ const SAFE_ANNOTATION = /^meta\.helm\.sh\//;
 export const NOT_ASKED = 'Secrets are saved only with --with-secrets';
 export const NEEDS_KEY = 'values are saved only in an encrypted backup. Pass --key-file';
 
-export interface Outline {
+interface Outline {
   readonly keys: readonly string[];
   /** The backup was taken with `--with-secrets`, so the Secret is meant to go wherever the data goes. */
   readonly wasAsked: boolean;

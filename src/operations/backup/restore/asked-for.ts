@@ -11,8 +11,8 @@ import { leaderChangeIn } from '../stored-log.ts';
 import { type Doubts, doubtsAbout } from './find.ts';
 import type { Request } from './plan.ts';
 
-const LOG_NOT_REPLAYED =
-  'the archived log is not replayed when a specific backup is named. For the later writes, add --at with a time that "backup list" shows as recoverable';
+const LOG_FOLLOWS =
+  'a backup that is named in full is restored as it was taken. For the later writes in its log, add --at with a time that "backup list" shows as recoverable';
 const NO_DOUBTS: Doubts = { shortfalls: [], alternatives: [], loss: undefined };
 
 function whyTimeIsMissed({ stored: { backup, address }, at, savesLog }: Request, pieces: readonly StoredBackup[]) {
@@ -54,5 +54,5 @@ export async function checkAskedFor(
   if (reasons.length > 0) refuseUnlessAccepted(context, 'other-data', reasons.join('; '));
   if (isNamed && failure) context.warn('next-step', `${failure}. Check its data before clients connect`);
   const isAlone = isNamed && at === undefined && part === undefined;
-  if (isAlone && (await piecesOfLog(store, backup)).length > 0) context.note(LOG_NOT_REPLAYED);
+  if (isAlone && (await piecesOfLog(store, backup)).length > 0) context.note(LOG_FOLLOWS);
 }

@@ -78,7 +78,7 @@ export async function checkNoClientsTaken(
 }
 
 /** The name under which the restore with this token keeps the previous version of an object. */
-export const previousName = (token: string, { kind, metadata: { name = '' } }: KubeObject): string =>
+const previousName = (token: string, { kind, metadata: { name = '' } }: KubeObject): string =>
   `${name.slice(0, 200).replace(/\W+$/, '')}-before-restore-${sha256Hex(`${token} ${kind} ${name}`).slice(0, 5)}`;
 
 /**

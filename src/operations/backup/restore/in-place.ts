@@ -214,7 +214,7 @@ export async function checkInPlace(
   if (reverted.length > 0)
     context.warn(
       'next-step',
-      `the backup's pod template replaces the present one, which differs in ${listed(reverted, 8)}. Apply your manifests again afterwards`,
+      `the backup's pod template replaces the present one, and changes ${listed(reverted, 8)}. Apply your manifests again afterwards`,
     );
   const { replicas = 0, updatedReplicas = 0, currentRevision, updateRevision } = current?.status ?? {};
   // A terminating pod of a StatefulSet does not count as updated.

@@ -73,7 +73,7 @@ export async function provideOtherClaims(run: Run): Promise<void> {
     const found = await claimIn(context, target.namespace, name);
     if (found === null) await provideNamed(run, claim);
     else if (!target.inPlace && target.peers.length === 0 && !isMarked(found, journal.state.token))
-      context.warn('next-step', `claim ${name} exists and is used as it is: it is not restored`);
+      context.note(`claim ${name} exists, and is used as it is`);
   }
 }
 

@@ -92,7 +92,9 @@ async function applicationParts(context: Context, request: Request): Promise<rea
     isCopy ? belongsToSource(object) : isReleaseRecord(object) && namespace !== metadata.namespace,
   );
   if (left.length > 0 && !test)
-    context.note(`not restored, because they belong to the source: ${listed(left.map(keyOf), 8)}`);
+    context.note(
+      `these stay with the source, because a copy would take its traffic or repeat its jobs: ${listed(left.map(keyOf), 8)}`,
+    );
   const manifests = distribute(
     parts.map((part) => part.manifests),
     stored.manifests.filter((object) => !left.includes(object)),

@@ -8,9 +8,11 @@ import { type Context, failedTo, OperationError } from '../../base/context.ts';
 import { DATA_POLICIES } from '../../base/data-policy.ts';
 import { isMissing, nullIfMissing } from '../../base/reads.ts';
 import { RESTORE_ANNOTATION } from '../../base/set-identity.ts';
+import { listed, namesOf } from '../../base/text.ts';
 import { announce, marked } from '../../custody/created.ts';
 import { deleteObject } from '../../custody/effects.ts';
 import { underLock } from '../../custody/permits.ts';
+import { refuseUnlessAccepted } from '../../custody/risks.ts';
 import { DATA_PROFILES } from '../../databases/profile.ts';
 import { isClaimOf } from '../../workload/claims.ts';
 import { isLeaderRecord, leaderRecords, type Placed } from '../../workload/leader-records.ts';
@@ -80,7 +82,8 @@ export async function checkPlace(
   const other = await find(resourceOf(set), set.metadata.name ?? '');
   const taken = other === null || isLeftOver(other) ? [] : [`${set.kind?.toLowerCase()} ${set.metadata.name}`];
   const mustBeNew = [...storage.newClaims, ...(target.startsEmpty ? storage.otherClaims : [])];
-  for (const { name = '' } of (await all(PERSISTENT_VOLUME_CLAIMS)).map(({ metadata }) => metadata))
+  const claimNames = namesOf(await all(PERSISTENT_VOLUME_CLAIMS));
+  for (const name of claimNames)
     if (
       templateNames(set).some((template) => isClaimOf(set, template, name)) ||
       mustBeNew.some(({ metadata }) => metadata.name === name)
@@ -100,6 +103,13 @@ export async function checkPlace(
   if (taken.length > 0)
     throw new OperationError(
       `${namespace} already has ${taken.join(', ')}, and a restore never overwrites. Nothing was changed. Choose another namespace with -n${otherWays}.`,
+    );
+  const staying = claimNames.filter((name) => target.volumes.some(({ claim }) => claim === name));
+  if (staying.length > 0 && target.peers.length === 0 && !target.test)
+    refuseUnlessAccepted(
+      context,
+      'other-data',
+      `${namespace} already has claim ${listed(staying)}, which would keep its present files. For the backup's, pass --in-place`,
     );
   if (!target.replacesNothing) return;
   const own = placed(target).filter((each) => !isLeftAlone(target, each) && !isLeaderRecord(target, each.object));
@@ -207,7 +217,9 @@ export async function prepare(run: Run, scope: 'all' | 'missing' = 'all'): Promi
   if (changed.length > 0 && !test) note(`changed, to keep the copy apart from its source: ${changed.join(', ')}`);
   for (const volume of volumesOf(set, ''))
     if (kindOf(set, volume) === 'external' && volume.csi === undefined)
-      note(`the ${sourceOf(volume)} volume ${volume.name} is not restored: the pods mount whatever is there`);
+      note(
+        `the pods mount the ${sourceOf(volume)} volume ${volume.name} as it is now, because only claims are backed up`,
+      );
 }
 
 /**
@@ -221,6 +233,9 @@ export async function applyPolicy({ client, warn }: Context, { namespace, object
       await client.create(target, object, { fieldManager: FIELD_MANAGER }).catch((error: unknown) => {
         if (isStatus(error, 'AlreadyExists')) return;
         const why = isMissing(error) ? 'its CRD is not installed' : (error as Error).message;
-        warn('next-step', `${kind} ${object.metadata.name} was not restored: ${why}`);
+        warn(
+          'next-step',
+          `${kind} ${object.metadata.name} could not be created: ${why}. Apply it before the next rollout or drain`,
+        );
       });
 }

@@ -23,7 +23,7 @@ export interface Keys {
   readonly keys: readonly string[];
 }
 
-export interface Provision {
+interface Provision {
   /** The Secrets as they are after the restore. */
   readonly secrets: readonly KubeObject[];
   readonly generated: readonly SecretKey[];
