@@ -987,7 +987,7 @@ it('reports each check once after it was resumed', async () => {
 it('warns beforehand that it reverts the pod template', async () => {
   await install();
   await applyAsHelm(workload({}, { terminationGracePeriodSeconds: 7 }));
-  expect((await run(planRestore, inPlace())).warnings.join()).toContain('differs in terminationGracePeriodSeconds.');
+  expect((await run(planRestore, inPlace())).warnings.join()).toContain('changes terminationGracePeriodSeconds.');
 });
 
 describe('manifests that changed an immutable field since the backup', () => {
