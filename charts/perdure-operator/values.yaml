@@ -42,12 +42,13 @@ scaleUp:
 prometheus: {}
 
 # Serve Prometheus metrics on port 8080, without authentication. They name pods and their roles.
-metrics: false
+# Unset, this is true if the cluster has the CRDs of the Prometheus Operator.
+metrics: null
 
-# Objects for the Prometheus Operator. They need `metrics`, and Helm. See docs/alerts.md.
+# Objects for the Prometheus Operator. Unset, each is true if `metrics` is, and the cluster has their CRDs. See docs/alerts.md.
 monitoring:
-  serviceMonitor: false
-  prometheusRule: false
+  serviceMonitor: null
+  prometheusRule: null
   # The labels by which your Prometheus selects them.
   labels: {}
   # Where your team reads docs/alerts.md. Each alert links to a section of it.

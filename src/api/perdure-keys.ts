@@ -106,6 +106,8 @@ export const PERDURE_KEYS: readonly PerdureKey[] = [
     ['upgrade', 'StatefulSet', 'JSON', 'The images, backup and former update strategy of an unfinished upgrade.', 'upgrade.md#go-back'],
     ['recreating', 'StatefulSet', '`true`', 'Some pods are not updated yet.', 'recreate.md#how-it-works'],
     ['lineage', 'StatefulSet', 'JSON', 'Ties a restored workload and its claims to the backups of its source.', 'reference/retention.md#after-a-restore'],
+    ['unprotected', 'StatefulSet, Deployment', 'its UID', 'The workload was restored without its schedule. It has no effect while a schedule covers the workload.', 'lost-cluster.md#recover'],
+    ['log', 'BackupSchedule', '`declined`', '`protect --no-log` was used, so a later run does not add the log.', 'reference/protect.md#the-log'],
     ['original-uid', 'StatefulSet', 'two UIDs', 'Ties a recreated StatefulSet to its backups and to the history of its DataPolicy.', 'recreate.md#how-it-works'],
     ['change', 'Pod, as a finalizer', '', 'Keeps a member stopped while its volumes are exchanged.', 'changes.md#interruptions'],
     ['reclaim-policy', 'PersistentVolume', 'a reclaim policy', 'The policy that the volume gets back after a swap.', 'restore-in-place.md#if-it-fails'],

@@ -44,7 +44,12 @@ spec:
 const shop = kubeIn('shop');
 const home = mkdtempSync(join(tmpdir(), 'perdure-lost-cluster-'));
 const keyFile = join(home, 'shop.key');
-const secret = (name: string, stringData: object) => ({ apiVersion: 'v1', kind: 'Secret', metadata: { name }, stringData });
+const secret = (name: string, stringData: object) => ({
+  apiVersion: 'v1',
+  kind: 'Secret',
+  metadata: { name },
+  stringData,
+});
 
 /** Expects the exit status 0, and no warning. */
 async function perdure(...args: string[]): Promise<string> {
@@ -144,14 +149,15 @@ describe("the README's commands on stock PostgreSQL", () => {
     const dropped = Date.now();
     await eventually(async () => {
       const { status } = await shop.json(['get', 'backupschedule', 'db']);
-      expect(Date.parse(status.lastLog.holdsUntil)).toBeGreaterThan(dropped);
+      expect(Date.parse(status.holdsUntil)).toBeGreaterThan(dropped);
     });
   });
 
   it("store no Secret's value", async () => {
     const values = [...Object.values(SECRET_VALUES), KEYS.AWS_SECRET_ACCESS_KEY, 'AGE-SECRET-KEY'];
     const patterns = values.flatMap((each) => ['-e', each, '-e', btoa(each)]);
-    const grep = (...args: string[]) => kubeIn('s3').try(['exec', 's3-0', '--', 'grep', '-rlaF', ...args, '/data/backups']);
+    const grep = (...args: string[]) =>
+      kubeIn('s3').try(['exec', 's3-0', '--', 'grep', '-rlaF', ...args, '/data/backups']);
     expect((await grep('-e', 'age-encryption.org')).stdout).not.toBe('');
     expect((await grep(...patterns)).stdout).toBe('');
   });

@@ -44,9 +44,9 @@ it('grants the same permissions and reviews the same requests as the manifests',
   ).toEqual(rules(manifests));
 });
 
-const installed = (values: object): readonly KubeObject[] => {
+const installed = (values: object, cluster = {}): readonly KubeObject[] => {
   const image = `example/perdure:${JSON.parse(read('package.json')).version}`;
-  return operatorObjects({ namespace: 'perdure', image, values: resolveValues(values) });
+  return operatorObjects({ namespace: 'perdure', image, values: resolveValues(values, cluster) });
 };
 
 it('has the manifests that "perdure operator install" applies', () => {
@@ -71,7 +71,9 @@ it('has the current alert rules (if not, run "npm run generate:crds"), each with
 describe.skipIf(helm === undefined)('rendered by Helm', () => {
   const rendered = (...values: readonly string[]): KubeObject[] => {
     const words = ['template', CHART, '--namespace=perdure', '--no-hooks', '--kube-version=1.36.3'];
-    const set = ['image.repository=example/perdure', ...values].map((value) => `--set=${value}`);
+    const set = ['image.repository=example/perdure', ...values].map((each) =>
+      each.startsWith('--') ? each : `--set=${each}`,
+    );
     return objects(execFileSync(helm!, [...words, ...set], { cwd: root, encoding: 'utf8', stdio: 'pipe' }));
   };
 
@@ -110,6 +112,16 @@ describe.skipIf(helm === undefined)('rendered by Helm', () => {
       priorityClassName: '',
     };
     expect(byName(installed(values))).toEqual(byName(rendered(...flags, more)));
+  });
+
+  it.each([
+    [{}, ['ServiceMonitor', 'PrometheusRule']],
+    [{ metrics: false }, []],
+  ])('with the CRDs of the Prometheus Operator and %j, creates %j', (given, kinds) => {
+    const apis = ['ServiceMonitor', 'PrometheusRule'].map((kind) => `--api-versions=monitoring.coreos.com/v1/${kind}`);
+    const all = rendered(...apis, 'definitions=false', ...Object.entries(given).map((each) => each.join('=')));
+    expect(all.filter(({ apiVersion }) => apiVersion.startsWith('monitoring')).map(({ kind }) => kind)).toEqual(kinds);
+    expect(byName(installed(given, { hasPrometheus: true }))).toEqual(byName(all));
   });
 
   it('can create a ServiceMonitor and a PrometheusRule', () => {

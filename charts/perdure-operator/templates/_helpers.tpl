@@ -23,6 +23,19 @@ securityContext: {{ toJson .Values.podSecurityContext }}
 {{- end }}
 {{- end }}
 
+{{- /* Takes a value and its default. Not empty if the result is true. */}}
+{{- define "perdure.switch" }}
+{{- if kindIs "bool" (index . 0) }}{{ if index . 0 }}true{{ end }}{{ else if index . 1 }}true{{ end }}
+{{- end }}
+
+{{- define "perdure.hasPrometheus" }}
+{{- if and (.Capabilities.APIVersions.Has "monitoring.coreos.com/v1/ServiceMonitor") (.Capabilities.APIVersions.Has "monitoring.coreos.com/v1/PrometheusRule") }}true{{ end }}
+{{- end }}
+
+{{- define "perdure.metrics" }}
+{{- include "perdure.switch" (list .Values.metrics (include "perdure.hasPrometheus" .)) }}
+{{- end }}
+
 {{- define "perdure.image" -}}
 {{- $repository := required "set image.repository to where you pushed the image (docs/operator.md)" .Values.image.repository -}}
 {{ printf "%s:%s" $repository (.Values.image.tag | default .Chart.AppVersion) | quote }}

@@ -16,7 +16,7 @@ spec:
   template:
     metadata:
       labels: { app.kubernetes.io/name: perdure-operator }
-      {{- if .Values.metrics }}
+      {{- if include "perdure.metrics" . }}
       annotations: { prometheus.io/scrape: "true", prometheus.io/port: "8080" }
       {{- end }}
     spec:
@@ -33,10 +33,10 @@ spec:
           labelSelector: { matchLabels: { app.kubernetes.io/name: perdure-operator } }
       containers:
         - name: operator
-          command: [perdure, operator, --webhook, "9443", --job-image, {{ include "perdure.image" . }}{{ if .Values.metrics }}, --metrics, "8080"{{ end }}{{ range $name, $url := .Values.prometheus }}, --prometheus, {{ printf "%s=%s" $name $url | quote }}{{ end }}]
+          command: [perdure, operator, --webhook, "9443", --job-image, {{ include "perdure.image" . }}{{ if include "perdure.metrics" . }}, --metrics, "8080"{{ end }}{{ range $name, $url := .Values.prometheus }}, --prometheus, {{ printf "%s=%s" $name $url | quote }}{{ end }}]
           ports:
             - { name: webhook, containerPort: 9443 }
-            {{- if .Values.metrics }}
+            {{- if include "perdure.metrics" . }}
             - { name: metrics, containerPort: 8080 }
             {{- end }}
           startupProbe: { httpGet: { scheme: HTTPS, port: webhook, path: /livez }, periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 150 }

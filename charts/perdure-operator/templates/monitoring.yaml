@@ -1,8 +1,9 @@
 {{- $monitoring := .Values.monitoring | default dict }}
-{{- if and (or $monitoring.serviceMonitor $monitoring.prometheusRule) (not .Values.metrics) }}
+{{- $byDefault := and (include "perdure.metrics" .) (include "perdure.hasPrometheus" .) }}
+{{- if and (or $monitoring.serviceMonitor $monitoring.prometheusRule) (not (include "perdure.metrics" .)) }}
 {{- fail "monitoring.serviceMonitor and monitoring.prometheusRule need metrics=true" }}
 {{- end }}
-{{- if $monitoring.serviceMonitor }}
+{{- if include "perdure.switch" (list $monitoring.serviceMonitor $byDefault) }}
 apiVersion: v1
 kind: Service
 metadata:
@@ -22,7 +23,7 @@ spec:
   # The labels namespace and pod must name the database, not the operator.
   endpoints: [{ port: metrics, honorLabels: true }]
 {{- end }}
-{{- if $monitoring.prometheusRule }}
+{{- if include "perdure.switch" (list $monitoring.prometheusRule $byDefault) }}
 {{- $rules := .Files.Get "rules.yml" | replace "docs/alerts.md" ($monitoring.runbookUrl | default "docs/alerts.md") | fromYaml }}
 ---
 apiVersion: monitoring.coreos.com/v1

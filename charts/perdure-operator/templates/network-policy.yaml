@@ -7,7 +7,7 @@ spec:
   policyTypes: [Ingress, Egress]
   ingress:
     - { ports: [{ port: 9443 }]{{ with .Values.networkPolicy.webhookFrom }}, from: {{ toJson . }}{{ end }} }
-    {{- if .Values.metrics }}
+    {{- if include "perdure.metrics" . }}
     - { ports: [{ port: 8080 }]{{ with .Values.networkPolicy.metricsFrom }}, from: {{ toJson . }}{{ end }} }
     {{- end }}
   egress:

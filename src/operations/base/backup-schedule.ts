@@ -199,3 +199,6 @@ export function durationMs(text: string): number {
   if (!new RegExp(DURATION_PATTERN).test(text)) return Number.NaN;
   return [...text.matchAll(/(\d+)(\w)/g)].reduce((sum, [, count, unit]) => sum + Number(count) * UNITS_MS[unit!]!, 0);
 }
+
+/** On a workload that was restored without the schedule that it had. The value is its UID, so a copy does not count. */
+export const UNPROTECTED_ANNOTATION = 'perdure.dev/unprotected';

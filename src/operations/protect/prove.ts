@@ -4,6 +4,7 @@ import { readWorkload } from '../backup/source.ts';
 import { BACKUP_SCHEDULES, type BackupSchedule } from '../base/backup-schedule.ts';
 import type { Context } from '../base/context.ts';
 import { unlessForbidden } from '../base/reads.ts';
+import { flagFor } from '../custody/risks.ts';
 import { filesMayLag } from '../databases/file-copies.ts';
 import { hasOwnBackup } from '../databases/profile.ts';
 import type { Workload } from '../workload/database.ts';
@@ -19,9 +20,12 @@ import { gap } from './reasons.ts';
 /** How the databases' own backup tools report damaged data. */
 const DAMAGE = /checksum|corrupt|invalid page|marked as crashed/i;
 
-/** A copy must not hide damage that the database's own backup has found, or pass stale files off as current. */
+/** A copy must not hide damage or a risk that the database's own backup has found, or pass stale files off as current. */
 export const mayCopyInstead = ({ set, profile }: Workload, error: string): boolean =>
-  hasOwnBackup(profile) && !DAMAGE.test(error) && !filesMayLag(set, profile);
+  hasOwnBackup(profile) &&
+  !DAMAGE.test(error) &&
+  !error.includes(flagFor('partial-backup')) &&
+  !filesMayLag(set, profile);
 
 /** Returns whether the Jobs may now create movers. */
 async function allowMovers(context: Context, options: Order): Promise<boolean> {

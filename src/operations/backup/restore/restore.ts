@@ -17,6 +17,7 @@ import { sourceBytesOf } from '../format.ts';
 import { isPartner } from '../joint.ts';
 import { Records } from '../records.ts';
 import { whileReading } from '../retention/markers.ts';
+import { savedSchedules } from '../saved-schedules.ts';
 import { isSecret } from '../secret-outlines.ts';
 import { CorruptBackup } from '../stored.ts';
 import { presentOf } from '../stores/store.ts';
@@ -245,7 +246,11 @@ async function execute(context: Context, request: Request, plans: readonly Plan[
   if (!test && request.undoes === undefined) {
     const isCopy = request.namespace !== stored.backup.metadata.namespace || options.name !== undefined;
     const restored = parts.map(({ run }) => run.target);
-    await resumeBackups(context, restored, { wereLost: !isCopy && !options.inPlace && !options.scheduleFollows });
+    await resumeBackups(context, restored, {
+      wereLost: !isCopy && !options.inPlace,
+      scheduleFollows: options.scheduleFollows === true,
+      hadSchedule: stored.manifests.some((each) => savedSchedules(each).length > 0),
+    });
   }
   await executions[0]!.sweep();
   for (const plan of plans) checkNotStale(context, request, plan);

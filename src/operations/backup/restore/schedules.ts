@@ -1,12 +1,31 @@
 import { rfc3339Micro } from '../../../base/time.ts';
-import { BACKUP_SCHEDULES, type BackupSchedule, RUN_NOW_ANNOTATION } from '../../base/backup-schedule.ts';
+import {
+  BACKUP_SCHEDULES,
+  type BackupSchedule,
+  RUN_NOW_ANNOTATION,
+  UNPROTECTED_ANNOTATION,
+} from '../../base/backup-schedule.ts';
 import type { Context } from '../../base/context.ts';
 import { nullIfMissing } from '../../base/reads.ts';
 import { backsUp } from '../../workload/schedules.ts';
-import { referenceTo } from '../../workload/workload.ts';
+import { referenceTo, resourceOf } from '../../workload/workload.ts';
 import type { Target } from './target.ts';
 
 type Restored = Pick<Target, 'namespace' | 'set'>;
+
+interface Circumstances {
+  readonly wereLost: boolean;
+  readonly hadSchedule?: boolean;
+  /** The caller creates a schedule next. */
+  readonly scheduleFollows?: boolean;
+}
+
+/** Lets `why` and `check` report the missing schedule later. */
+async function markUnprotected(client: Context['client'], { namespace, set }: Restored): Promise<void> {
+  const target = { ...resourceOf(set), namespace };
+  const { name = '', uid } = (await client.get(target, set.metadata.name ?? '')).metadata;
+  await client.patch(target, name, 'merge', { metadata: { annotations: { [UNPROTECTED_ANNOTATION]: uid } } });
+}
 
 /**
  * Has the schedules of restored workloads take a backup, because the log of restored data continues no earlier one. If
@@ -15,7 +34,7 @@ type Restored = Pick<Target, 'namespace' | 'set'>;
 export async function resumeBackups(
   { client, clock, warn }: Context,
   restored: readonly Restored[],
-  { wereLost }: { readonly wereLost: boolean },
+  { wereLost, hadSchedule, scheduleFollows }: Circumstances,
 ): Promise<void> {
   const { namespace } = restored[0]!;
   const target = { ...BACKUP_SCHEDULES, namespace };
@@ -30,6 +49,8 @@ export async function resumeBackups(
     }
     const bare = restored.find((each) => !items.some((schedule) => backsUp(schedule, each.set)));
     if (!wereLost || bare === undefined) return;
+    if (hadSchedule) await markUnprotected(client, bare);
+    if (scheduleFollows) return;
     const workload = referenceTo(bare.set);
     warn(
       'next-step',

@@ -1,6 +1,6 @@
 import { parseTime } from '../../../base/time.ts';
 import type { KubeObject } from '../../../schema/object.ts';
-import { type BackupSchedule, covers } from '../../base/backup-schedule.ts';
+import { type BackupSchedule, covers, UNPROTECTED_ANNOTATION } from '../../base/backup-schedule.ts';
 import type { Caveat } from '../../base/caveat.ts';
 import { kubectl } from '../../base/commands.ts';
 import { commandLine } from '../../base/facts/settings.ts';
@@ -46,6 +46,36 @@ const editJob = ({ namespace }: Target, job: KubeObject, does: string) =>
 const isFullBackup = (job: KubeObject): boolean =>
   !scriptsOf(job).every((text) => /perdure\W+backup.* --log(\s|$)/.test(text));
 
+const isBackedUpOtherwise = (target: Pick<Target, 'world' | 'set'>): boolean =>
+  hasOtherBackup(target.set, target.world) || cronJobsOf(target, BACKS_UP).some(isFullBackup);
+
+export const restoredUnprotected = check({
+  id: 'restored-unprotected',
+  severity: 'warning',
+  summary: 'A workload was restored without its BackupSchedule',
+  rule: {
+    text: 'A restore creates no schedule unless you pass --protect, so nothing that was written since is backed up.',
+    source: 'docs/lost-cluster.md',
+  },
+  find(target) {
+    const { set, world, namespace } = target;
+    const { name, uid, annotations } = set.metadata;
+    const { beside, unseen } = world.observed;
+    const hasLostSchedule = uid !== undefined && annotations?.[UNPROTECTED_ANNOTATION] === uid;
+    const areSchedulesKnown = beside !== undefined && unseen.backups === undefined;
+    if (!hasLostSchedule || !areSchedulesKnown) return null;
+    if (schedulesOf(target).length > 0 || isBackedUpOtherwise(target)) return null;
+    return {
+      says: reason(
+        'RestoredUnprotected',
+        { name, namespace },
+        (p) =>
+          `it is unprotected: it was restored without its BackupSchedule, and nothing backs it up. Repeat the restore with --protect, or run "perdure protect sts/${p.name} -n ${p.namespace}" with --store`,
+      ),
+    };
+  },
+});
+
 export const noBackup = check({
   id: 'no-backup',
   severity: 'note',
@@ -61,10 +91,7 @@ export const noBackup = check({
     const hasWorked = ({ status }: BackupSchedule): boolean =>
       world.observed.written || status?.lastBackup !== undefined;
     if (sets.some((each) => schedulesOf({ set: each, world }).some(hasWorked))) return null;
-    if (
-      sets.some((each) => hasOtherBackup(each, world) || cronJobsOf({ set: each, world }, BACKS_UP).some(isFullBackup))
-    )
-      return null;
+    if (sets.some((each) => isBackedUpOtherwise({ set: each, world }))) return null;
     return {
       says: reason(
         'NoBackupFound',

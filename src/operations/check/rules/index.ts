@@ -5,6 +5,7 @@ import {
   backupLate,
   backupNotKept,
   noBackup,
+  restoredUnprotected,
   restoreUntested,
 } from './backup.ts';
 import { budgetShared, budgetsApart, budgetTooWide } from './budgets.ts';
@@ -94,6 +95,7 @@ export const CHECKS: readonly Check[] = [
   backupHidesFailure,
   backupNotKept,
   backupLate,
+  restoredUnprotected,
   imagesDiffer,
   ...IMAGE_CHECKS,
   votersLeft,

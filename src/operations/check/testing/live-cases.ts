@@ -25,6 +25,14 @@ interface LiveCase extends Pick<CheckCase, 'check' | 'severity' | 'reason' | 'pa
 
 const running = (part: object): object => ({ status: { containerStatuses: [status({ ready: true, ...part })] } });
 const HOUR = 3600;
+const restored = (world: ReturnType<typeof healthy>): ReturnType<typeof healthy> => ({
+  ...world,
+  statefulSets: world.statefulSets.map((set) => ({
+    ...set,
+    metadata: { ...set.metadata, annotations: { 'perdure.dev/unprotected': set.metadata.uid ?? '' } },
+  })),
+});
+
 export const backupJob = (part: object): readonly KubeObject[] => [
   {
     apiVersion: 'batch/v1',
@@ -210,6 +218,12 @@ export const LIVE_CASES: readonly LiveCase[] = [
     severity: 'warning',
     reason: 'BackupNeverSucceeded',
     world: { ...healthy(), beside: backupJob({}) },
+  },
+  {
+    check: 'restored-unprotected',
+    severity: 'warning',
+    reason: 'RestoredUnprotected',
+    world: { ...restored(healthy()), beside: [] },
   },
   {
     check: 'blocked-at-ordinal',

@@ -23,6 +23,7 @@ import {
   RECORD_ANNOTATION,
   readInstallation,
 } from './installation.ts';
+import { hasPrometheus } from './monitoring.ts';
 import { operatorObjects } from './objects.ts';
 import { applyObject, deleteObject, describeObject, listOwned, owned } from './owned.ts';
 import { packageObjects, readerOf } from './package-objects.ts';
@@ -143,7 +144,10 @@ async function converge(verb: 'install' | 'upgrade', given: InstallOptions, cont
   const found = await readInstallation(client).catch(failedTo(context, 'cannot query the cluster'));
   const record = planInstallation(verb, options, found);
   const { namespace } = record;
-  const values = resolveValues(record.values, { allNamespaces: await isBoundEverywhere(client) });
+  const values = resolveValues(record.values, {
+    isBoundEverywhere: await isBoundEverywhere(client),
+    hasPrometheus: await hasPrometheus(client),
+  });
   const exists = async (name: string): Promise<boolean> =>
     (await client.get(NAMESPACES, name).catch(nullIfMissing)) !== null;
   for (const name of values.namespaces)

@@ -10,11 +10,11 @@ import { FAIL_CLOSED_ANNOTATION, WORKLOADS_WEBHOOK } from '../fail-closed.ts';
 import { byName } from '../scope.ts';
 import { clusterBinding, WORKLOAD_ROLE } from './access.ts';
 import { growthPermissions, growthRules, RESIZE_WEBHOOK } from './growth.ts';
+import { METRICS_PORT, monitoringObjects } from './monitoring.ts';
 import { binding, serviceAccount } from './rbac.ts';
 import { scaleUpPermissions, scaleUpRules } from './scale-up.ts';
 import { type OperatorValues, prometheusWords, scopeFor, servesAll } from './values.ts';
 
-const METRICS_PORT = 8080;
 const WEBHOOK_PORT = 9443;
 const EXCLUSION = 'perdure-operator-excluded';
 /** Every pod has 64 MiB there. An emptyDir would make a plain `kubectl drain` refuse the operator's node. */
@@ -159,6 +159,7 @@ function adapted(object: KubeObject, setup: OperatorSetup): readonly KubeObject[
 export const operatorObjects = (setup: OperatorSetup): readonly KubeObject[] => [
   ...parseDocuments(MANIFESTS).flatMap((object) => adapted(object, setup)),
   ...(setup.values.networkPolicy.enabled ? [networkPolicy(setup)] : []),
+  ...monitoringObjects(setup.namespace, setup.values),
   ...growthPermissions(setup.namespace, setup.values),
   ...scaleUpPermissions(setup.namespace, setup.values),
 ];

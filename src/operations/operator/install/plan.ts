@@ -13,7 +13,7 @@ export interface InstallRequest {
   readonly namespace?: string | undefined;
   /** Default: the source of the existing installation. */
   readonly source?: ImageSource | undefined;
-  /** The Helm chart's values, except `image` and `monitoring`. They are merged into the installation's values. */
+  /** The Helm chart's values, except `image`. They are merged into the installation's values. */
   readonly values?: JsonRecord | undefined;
   /**
    * Adopt an operator that was installed from manifests. An operator that belongs to a Helm release is never adopted.

@@ -5,7 +5,7 @@ import { OperationError } from '../../base/context.ts';
 import { type PrometheusServers, prometheusServers } from '../../base/prometheus-servers.ts';
 import type { Scope } from '../scope.ts';
 
-/** The values of the Helm chart, except `image` and `monitoring`. */
+/** The values of the Helm chart, except `image`. */
 export interface OperatorValues {
   readonly namespaces: readonly string[];
   readonly allNamespaces: boolean;
@@ -22,6 +22,12 @@ export interface OperatorValues {
   readonly scaleUp: { readonly claims: boolean; readonly settings: boolean };
   readonly prometheus: PrometheusServers;
   readonly metrics: boolean;
+  readonly monitoring: {
+    readonly serviceMonitor: boolean;
+    readonly prometheusRule: boolean;
+    readonly labels: Readonly<Record<string, string>>;
+    readonly runbookUrl: string;
+  };
   readonly replicas: number;
   readonly resources: object;
   readonly podSecurityContext: object;
@@ -32,7 +38,7 @@ export interface OperatorValues {
 }
 
 /** These values have no fixed keys. */
-const FREE_FORM = ['resources', 'podSecurityContext', 'nodeSelector', 'prometheus'];
+const FREE_FORM = ['resources', 'podSecurityContext', 'nodeSelector', 'prometheus', 'monitoring.labels'];
 
 /**
  * Merges values as Helm does: maps are merged by key, and anything else is replaced. Nulls are preserved, because
@@ -64,15 +70,33 @@ function checked(given: JsonRecord, defaults: JsonRecord, prefix = ''): JsonReco
 const withoutNulls = (value: JsonRecord): JsonRecord =>
   JSON.parse(JSON.stringify(value, (_key, each) => each ?? undefined));
 
-/** The defaults that depend on the cluster. They are null in the chart, whose templates look them up. */
-type ClusterDefaults = Partial<Pick<OperatorValues, 'allNamespaces'>>;
+/** What some defaults depend on. Those are null in the chart, whose templates look this up. */
+interface ClusterFacts {
+  readonly isBoundEverywhere?: boolean;
+  /** The cluster has the CRDs of the Prometheus Operator. */
+  readonly hasPrometheus?: boolean;
+}
+
+function defaultsFor(
+  given: JsonRecord,
+  { isBoundEverywhere = false, hasPrometheus = false }: ClusterFacts,
+): JsonRecord {
+  const { image: _, ...ofChart } = parse(CHART_VALUES);
+  const isMonitored = hasPrometheus && given.metrics !== false;
+  return mergeValues(ofChart, {
+    allNamespaces: isBoundEverywhere,
+    metrics: hasPrometheus,
+    monitoring: { serviceMonitor: isMonitored, prometheusRule: isMonitored },
+  });
+}
 
 /** The chart's defaults with the given values. @throws OperationError for an unknown or invalid value */
-export function resolveValues(given: JsonRecord, { allNamespaces = false }: ClusterDefaults = {}): OperatorValues {
-  const { image: _, monitoring: __, ...ofChart } = parse(CHART_VALUES);
-  const defaults = { ...ofChart, allNamespaces };
+export function resolveValues(given: JsonRecord, cluster: ClusterFacts = {}): OperatorValues {
+  const defaults = defaultsFor(given, cluster);
   const values = checked(mergeValues(defaults, given), defaults) as unknown as OperatorValues;
-  const { replicas, webhook } = values;
+  const { replicas, webhook, metrics, monitoring } = values;
+  if (!metrics && (monitoring.serviceMonitor || monitoring.prometheusRule))
+    throw new OperationError('the values monitoring.serviceMonitor and monitoring.prometheusRule need metrics=true');
   if (!Number.isInteger(replicas) || replicas < 1) throw new OperationError('the value replicas must be at least 1');
   if (!['Ignore', 'Fail'].includes(webhook.failurePolicy))
     throw new OperationError('the value webhook.failurePolicy must be Ignore or Fail');
