@@ -15,7 +15,7 @@ import { steps } from '../rig/steps.ts';
 import { until } from '../rig/waiting.ts';
 
 const commandsOf = (page: string): string[] => readFileSync(join(root, 'docs', page), 'utf8').match(/(?<=^ *\$ ).*/gm);
-const [credentials, key, protect, recover, recoverInPlace, rehearse] = commandsOf('lost-cluster.md');
+const [credentials, protect, namespace, , recover, recoverInPlace, rehearse] = commandsOf('lost-cluster.md');
 const [findTime, copy, dump, load, remove] = commandsOf('dropped-table.md');
 const LOG_PERIOD_MS = 180_000;
 const say = (text: string) => process.stdout.write(`${text}\n`);
@@ -99,7 +99,6 @@ describe.skipIf(!canRun || !hasPostgres || s3Lacks !== null)('the recovery pages
 
   step('protects with the log by default', async () => {
     await type(first, credentials);
-    await type(first, key);
     expect(await type(first, protect)).toContain('shipped and replayed');
   });
 
@@ -118,6 +117,8 @@ describe.skipIf(!canRun || !hasPostgres || s3Lacks !== null)('the recovery pages
 
   step('keeps a rehearsal out of the store of its running source', async () => {
     await up(second);
+    await expect(type(second, recover)).rejects.toThrow('--accept own-credentials');
+    for (const command of [namespace, credentials]) await type(second, command);
     await expect(type(second, recover)).rejects.toThrow('its source is still running');
     expect(await schedules(second)).toEqual([]);
     expect(await type(second, rehearse)).toContain('verified: s3://backups/rehearsal/');
@@ -137,6 +138,7 @@ describe.skipIf(!canRun || !hasPostgres || s3Lacks !== null)('the recovery pages
     writer.stop();
     await first.remove();
     await up(third);
+    for (const command of [namespace, credentials]) await type(third, command);
     expect(await type(third, recover)).toMatch(/rollouts +gated.*backup +verified.*shipped and replayed/s);
     expect((await schedules(third)).map((each) => each.spec)).toEqual([spec]);
     const [oldest = lostAt] = await lostIn(third);
@@ -152,7 +154,7 @@ describe.skipIf(!canRun || !hasPostgres || s3Lacks !== null)('the recovery pages
     await third.in('shop').ok(['create', 'quota', 'pods', '--hard=pods=1']);
     await up(fourth);
     await fourth.deploy('shop', manifests);
-    for (const command of [credentials, key]) await type(fourth, command);
+    await type(fourth, credentials);
     await expect(type(fourth, protect)).rejects.toThrow();
     expect(await schedules(fourth)).toHaveLength(1);
     await expect(type(fourth, recover.replace('--protect', '--in-place'))).rejects.toThrow(/--history.*--history/s);
