@@ -2,10 +2,12 @@
 
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
 import { CLUSTER_ROLES, DEPLOYMENTS, NODES, ROLE_BINDINGS, STATEFUL_SETS } from '../../src/client/resources.ts';
+import { contextOf as operationContextOf } from '../../src/operations/base/context.ts';
 import { installOperator, operatorStatus, uninstallOperator, upgradeOperator } from '../../src/operations/index.ts';
 import { clusterBinding } from '../../src/operations/operator/install/access.ts';
 import { listOwned, owned } from '../../src/operations/operator/install/owned.ts';
 import * as status from '../../src/operations/operator/install/status.ts';
+import { checkOperator } from '../../src/operations/protect/preflight.ts';
 import { observe } from '../../src/operations/why/observe.ts';
 import { DataWorld } from '../rig/simulated/data-world.ts';
 
@@ -48,11 +50,15 @@ it('serves no namespace by default, and keeps an earlier installation working un
   await installUnready();
   const served = async () => (await db.settle(operatorStatus(contextOf()))).namespaces;
   expect(await served()).toEqual([]);
-  // As an earlier release left it.
-  await db.apply(owned(clusterBinding('perdure')));
   const statusOf = status.statusOf;
   vi.spyOn(status, 'statusOf').mockImplementation(async (...args) => ({ ...(await statusOf(...args)), problems: [] }));
   onTestFinished(() => void vi.restoreAllMocks());
+  const workload = { namespace: 'default', name: 'db' };
+  const access = async () => (await db.settle(checkOperator(operationContextOf(contextOf()), workload))).access;
+  expect(await access()).toMatchObject([{ kind: 'RoleBinding', metadata: { namespace: 'default' } }]);
+  // As an earlier release left it.
+  await db.apply(owned(clusterBinding('perdure')));
+  expect(await access()).toEqual([]);
   const upgrade = async (values: object) => {
     const warnings: string[] = [];
     const onProgress = ({ kind, message }) => kind === 'warning' && warnings.push(message);

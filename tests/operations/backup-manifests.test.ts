@@ -83,6 +83,17 @@ it('a backup names what it may not read', async () => {
   expect(unread).toEqual(['rolebindings']);
 });
 
+it('a backup goes on without a Secret that it may not read, and names it', async () => {
+  const { deniedSecrets, manifests } = await saved({
+    get: (target, name) =>
+      target.resource === 'secrets'
+        ? Promise.reject(new StatusError(403, 'Forbidden', 'no'))
+        : source.client.get(target, name),
+    list: (target) => source.client.list(target),
+  } as Client);
+  expect([deniedSecrets, manifests.some(({ kind }) => kind === 'StatefulSet')]).toEqual([['pg'], true]);
+});
+
 it('a restore goes by the profile in the backup, and says what the cluster cannot take', async () => {
   const context = contextOf({ client: other.client });
   await applyPolicy(context, await task('default'));

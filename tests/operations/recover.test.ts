@@ -4,7 +4,7 @@ import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { findBackup } from '../../src/operations/backup/restore/find.ts';
 import { BACKUP_SCHEDULES } from '../../src/operations/base/backup-schedule.ts';
 import { contextOf, pause } from '../../src/operations/base/context.ts';
-import { backup, planRecover, recover, restore, withStore } from '../../src/operations/index.ts';
+import { backup, check, planRecover, recover, restore, withStore } from '../../src/operations/index.ts';
 import { confirmSilence, lastWriteOf, nextWriteBy } from '../../src/operations/protect/source-silence.ts';
 import { resources, startCluster, type TestCluster } from '../../src/testing/index.ts';
 import { keyFileWith } from '../rig/backups/keys.ts';
@@ -18,7 +18,7 @@ vi.mock('../../src/operations/protect/gates.ts', async (original) => ({
 }));
 vi.mock('../../src/operations/protect/preflight.ts', async (original) => ({
   ...(await original()),
-  checkOperator: async () => [],
+  checkOperator: async () => ({ gaps: [], access: [] }),
 }));
 
 const SETTINGS = {
@@ -83,7 +83,11 @@ it("brings the schedule back with the command's Secrets, also after a plain rest
   expect((await run({}, restore)).warnings.join()).toContain('--protect');
   expect(await list(BACKUP_SCHEDULES)).toEqual([]);
   expect(JSON.stringify(await list(resources.STATEFUL_SETS))).not.toContain('nightly');
+  const findings = async () =>
+    (await target.operate((context) => check({ namespace: 'default' }, context))).findings.map((each) => each.check);
+  expect(await findings()).toContain('restored-unprotected');
   expect((await run({ sourceIsGone: true })).restored).toBeNull();
+  expect(await findings()).not.toContain('restored-unprotected');
   const [{ metadata, spec }] = await list(BACKUP_SCHEDULES);
   expect(spec).toMatchObject({ ...SETTINGS, serviceAccountName: 'perdure-backup-db' });
   expect([metadata.name, spec.suspend ?? false]).toEqual(['nightly', false]);

@@ -59,6 +59,8 @@ const LOCAL_ANNOTATIONS = [
 interface Manifests {
   readonly manifests: readonly KubeObject[];
   readonly unread: readonly string[];
+  /** The Secrets whose values are wanted, but may not be read. A schedule's Role names those that it knew of. */
+  readonly deniedSecrets: readonly string[];
   readonly claimSizes: Readonly<Record<string, string>>;
   readonly claimUids: Readonly<Record<string, string>>;
 }
@@ -124,10 +126,13 @@ export async function manifestsFor(client: Client, { set, pods, profile, withSec
   const namedClaims = namedClaimsOf(typed, claims);
   // The Roles of earlier releases cannot list schedules, which must not make their backups incomplete.
   const schedules = ((await read(here(BACKUP_SCHEDULES)).catch(unlessForbidden)) ?? []) as readonly BackupSchedule[];
-  const used = read(here(SECRETS), withSecrets === undefined ? [] : [...secrets, ...pulls, ...logins]);
-  const ownSecrets = withSecrets
-    ? await used
-    : ((await used.catch(unlessForbidden)) ?? []).map((each) => outlineOf(each, false));
+  const deniedSecrets: string[] = [];
+  const ownSecrets: KubeObject[] = [];
+  for (const each of new Set(withSecrets === undefined ? [] : [...secrets, ...pulls, ...logins])) {
+    const found = await read(here(SECRETS), [each]).catch(unlessForbidden);
+    if (found === null && withSecrets) deniedSecrets.push(each!);
+    ownSecrets.push(...(found ?? []).map((secret) => (withSecrets ? secret : outlineOf(secret, false))));
+  }
   const objects = [
     ...(await tryRead(
       STORAGE_CLASSES,
@@ -151,6 +156,7 @@ export async function manifestsFor(client: Client, { set, pods, profile, withSec
   return {
     manifests: objects.map(manifestOf),
     unread,
+    deniedSecrets,
     claimSizes: claimSizesOf(typed, claims),
     claimUids: claimUidsOf(typed, claims),
   };

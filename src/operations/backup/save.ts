@@ -6,6 +6,7 @@ import type { KubeObject } from '../../schema/object.ts';
 import type { Context } from '../base/context.ts';
 import type { Pod } from '../base/observed.ts';
 import { listed } from '../base/text.ts';
+import { reportPartial } from '../custody/risks.ts';
 import type { Workload } from '../workload/database.ts';
 import type { Omission } from '../workload/survey.ts';
 import type { Volume } from '../workload/volumes.ts';
@@ -84,6 +85,11 @@ export async function readManifests(
   const found = await manifestsFor(context.client, wanted);
   if (found.unread.length > 0)
     context.warn('next-step', `no permission to read ${found.unread.join(', ')}, so the backup does not include them`);
+  if (found.deniedSecrets.length > 0)
+    reportPartial(
+      context,
+      `the backup lacks Secret ${found.deniedSecrets.join(', ')}, which it may not read. For the Jobs of a schedule, run "perdure protect" again`,
+    );
   const manifests = found.manifests.map((each) => {
     const kept = order.kept?.objects.find(
       ({ kind, metadata }) => kind === each.kind && metadata.name === each.metadata.name,

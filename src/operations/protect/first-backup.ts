@@ -2,6 +2,7 @@ import { rfc3339Micro } from '../../base/time.ts';
 import { NETWORK_POLICIES } from '../../client/resources.ts';
 import type { Inventory } from '../backup/format.ts';
 import { MAY_NOT_DELETE } from '../backup/retention/messages.ts';
+import { NEEDS_KEY } from '../backup/secret-outlines.ts';
 import { BACKUP_SCHEDULES, BACKUPS, type BackupSchedule, RUN_NOW_ANNOTATION, TASKS } from '../base/backup-schedule.ts';
 import { type Context, OperationError } from '../base/context.ts';
 import { unlessForbidden } from '../base/reads.ts';
@@ -79,17 +80,13 @@ const harmsOf = ({ spec, status }: BackupSchedule): readonly Reason[] =>
     return harm === undefined ? [] : gap.RunHarmed({ task: TASK_NAMES[task], harm });
   });
 
-async function omissionsOf(
-  { client }: Context,
-  namespace: string,
-  { spec: { accept } }: BackupSchedule,
-  path: string,
-): Promise<readonly Reason[]> {
+async function omissionsOf({ client }: Context, namespace: string, path: string): Promise<readonly Reason[]> {
   const records = await client.list({ ...BACKUPS, namespace }).catch(unlessForbidden);
   const inventory: Inventory | undefined = records?.items.find(({ spec }) => spec.path === path)?.status?.inventory;
   if (inventory === undefined) return [gap.NotChecked({ what: 'whether the backup has all data' })];
-  const gapOf = accept?.includes('partial-backup') ? gap.OmissionAccepted : gap.NotSaved;
-  return inventory.notSaved.map(({ name, reason: why }) => gapOf({ name, why }));
+  // The plan has one gap for all the Secrets that need a key.
+  const omissions = inventory.notSaved.filter(({ reason }) => reason !== NEEDS_KEY);
+  return omissions.map(({ name, reason: why }) => gap.NotSaved({ name, why }));
 }
 
 /** Says why an active Job of the schedule has not started: its pod is Pending, or was rejected. */
@@ -179,7 +176,7 @@ export async function firstBackup(
       ...(schedule.status?.tasks?.backup?.error ? await obstacles() : []),
       ...ofLog,
       ...harmsOf(schedule),
-      ...(backup.path ? await omissionsOf(context, namespace, schedule, backup.path) : []),
+      ...(backup.path ? await omissionsOf(context, namespace, backup.path) : []),
     ],
   };
 }

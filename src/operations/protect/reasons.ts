@@ -33,7 +33,6 @@ export const gap = reasons({
     `as you chose, the log is not shipped, so a restore returns to the last backup. To ship it, run this again with --log-schedule '*/3 * * * *'`,
   LogUnproven: (_: None) => 'the restore test is not known to have replayed the log',
   RunHarmed: (p: { task: string; harm: string }) => `the ${p.task} found: ${p.harm}`,
-  OmissionAccepted: (p: { name: string; why: string }) => `as you accepted, the backup leaves out ${p.name}: ${p.why}`,
   DeploymentUngated: (_: None) => 'rollouts and drains of a Deployment are not gated',
   NoRestoreTest: (p: { schedule: string }) => `BackupSchedule ${p.schedule} has no restore test`,
   ScheduleSuspended: (p: { schedule: string }) => `BackupSchedule ${p.schedule} is suspended`,

@@ -5,8 +5,11 @@ import type { gap } from './reasons.ts';
 type Gap = keyof typeof gap;
 
 const SUSPECT: readonly string[] = ['DatabaseUnhealthy', 'HealthUnknown', 'DataChanged'] satisfies Gap[];
-/** The gaps in which a restore would lack data that the user has not chosen to do without. */
-const HARMS: readonly string[] = ['NoLogShipping', 'LogUnproven', 'LiveCopy', 'NotSaved', 'RunHarmed'] satisfies Gap[];
+/**
+ * The gaps in which a restore would lack data that the user has not chosen to do without. Whether an omission is such a
+ * gap is judged by the backup itself, and arrives as `RunHarmed`.
+ */
+const HARMS: readonly string[] = ['NoLogShipping', 'LogUnproven', 'LiveCopy', 'RunHarmed'] satisfies Gap[];
 
 /** Whether a gap casts doubt on the database's health or data. */
 export const isSuspect = ({ reason }: Reason): boolean => SUSPECT.includes(reason);
