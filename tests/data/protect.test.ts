@@ -41,9 +41,9 @@ it.for([
   ['unverified', ['BackupUnverified'], 1],
   ['verified', ['NoLogShipping'], 2],
   ['verified', ['LogUnproven'], 2],
-  ['verified', ['NotSaved'], 2],
+  ['verified', ['NotSaved', 'RunHarmed'], 2],
   ['verified', ['RunHarmed'], 2],
-  ['verified', ['LogDeclined', 'OmissionAccepted', 'StoreInCluster', 'NotEncrypted'], 0],
+  ['verified', ['LogDeclined', 'NotSaved', 'StoreInCluster', 'NotEncrypted'], 0],
 ] as const)('with a backup that is %s and the gaps %j, exits with %i', ([state, reasons, status]) => {
   const unprotected = reasons.map((reason) => ({ reason }));
   expect(exitStatusOf({ policy: null, backup: { state }, unprotected })).toBe(status);

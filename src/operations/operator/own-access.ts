@@ -9,7 +9,7 @@ const ALL_NAMESPACES = '';
 /** A denial is never remembered, so a new binding counts at the next call. */
 const ALLOWED_FOR_MS = 30_000;
 
-export type DeniedAmong = (namespaces: readonly string[]) => Promise<readonly string[]>;
+type DeniedAmong = (namespaces: readonly string[]) => Promise<readonly string[]>;
 
 export function ownAccess(client: Client, clock: Clock): DeniedAmong {
   const allowedUntil = new Map<string, number>();

@@ -13,10 +13,14 @@ const PASSWORD = { RESTIC_PASSWORD: 'p' };
 
 function planned(options: object, entries = {}, settings = {}, isStock = true) {
   const order = { namespace: 'shop', name: 'db', ...options };
-  const objects = backupObjects({ set: { metadata: {} } }, 'db', {
-    ...order,
-    access: accessFields(order, entries, settings),
-  });
+  const objects = backupObjects(
+    { set: { metadata: {}, spec: { template: { spec: { containers: [] } } } }, namedClaims: [] },
+    'db',
+    {
+      ...order,
+      access: accessFields(order, entries, settings),
+    },
+  );
   const schedule = objects.at(-1);
   const job = jobFor(schedule, 'backup', { job: 'j', dueAt: 't' }, 'image', undefined, isStock ? 'package' : undefined);
   const { metadata, spec } = job.spec.template;
