@@ -68,7 +68,7 @@ it.for([
 
 it('reports what the user may not read', async () => {
   const denied = context({ get: () => Promise.reject(new StatusError(403, 'Forbidden', 'denied')) });
-  expect(await checkOperator(denied, SET)).toMatchObject([{ reason: 'NotChecked' }]);
+  expect((await checkOperator(denied, SET)).gaps).toMatchObject([{ reason: 'NotChecked' }]);
   expect(await checkJobs(denied, {}, SCHEDULE)).toMatchObject([{ reason: 'NotChecked' }]);
 });
 

@@ -1,11 +1,9 @@
 // The key of a schedule's backups. The cluster gets it only once the user has it in a file, because a key that is lost
 // with the cluster makes every backup unreadable.
-import { accessSync, closeSync, constants, existsSync, fsyncSync, openSync, writeFileSync } from 'node:fs';
-import { dirname } from 'node:path';
 import { SECRETS } from '../../client/resources.ts';
-import { isWindows } from '../../host/platform.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { generateKeyText } from '../backup/age/generate.ts';
+import { readKeyFileIfAny, writeKeyFile } from '../backup/age/key-file.ts';
 import { keyText, parseKeys } from '../backup/age/keys.ts';
 import type { BackupSchedule } from '../base/backup-schedule.ts';
 import { type Context, failedTo, OperationError } from '../base/context.ts';
@@ -42,14 +40,8 @@ export async function planKey(context: Context, { metadata, spec }: BackupSchedu
     );
   const place = { secret: spec.encryptionKey.secret, entry: spec.encryptionKey.key ?? 'key' };
   const stored = await storedKey(context, metadata.namespace ?? '', place);
-  const own = existsSync(file) ? keyText(file) : null;
+  const own = readKeyFileIfAny(file);
   if (own !== null) checkReads(file, own, place.secret, stored ?? own);
-  else
-    try {
-      accessSync(dirname(file), constants.W_OK);
-    } catch (error) {
-      throw new OperationError(`the key file cannot be written: ${(error as Error).message}`);
-    }
   // A new key would not read the backups that the schedule has taken.
   if (own === null && stored === null && metadata.uid !== undefined)
     throw new OperationError(
@@ -58,39 +50,13 @@ export async function planKey(context: Context, { metadata, spec }: BackupSchedu
   return { ...place, file, writesFile: own === null, createsSecret: stored === null };
 }
 
-function syncDirectory(path: string): void {
-  // Windows cannot open a directory.
-  if (isWindows) return;
-  const descriptor = openSync(path, 'r');
-  try {
-    fsyncSync(descriptor);
-  } finally {
-    closeSync(descriptor);
-  }
-}
-
-function writeNewFile(file: string, text: string): void {
-  try {
-    const descriptor = openSync(file, 'wx', 0o600);
-    try {
-      writeFileSync(descriptor, text);
-      fsyncSync(descriptor);
-    } finally {
-      closeSync(descriptor);
-    }
-    syncDirectory(dirname(file));
-  } catch (error) {
-    throw new OperationError(`the key file cannot be written: ${(error as Error).message}`);
-  }
-}
-
 /** Returns the Secret if it was created. Its key is what was read back from the file. */
 export async function provideKey(context: Context, namespace: string, plan: KeyPlan): Promise<readonly KubeObject[]> {
   const { file, secret, entry } = plan;
   const stored = await storedKey(context, namespace, plan);
   if (plan.writesFile) {
     context.report({ kind: 'step', step: 'key', description: `write the key to ${file}` });
-    writeNewFile(file, stored ?? generateKeyText());
+    writeKeyFile(file, stored ?? generateKeyText());
   }
   const text = keyText(file);
   checkReads(file, text, secret, stored ?? text);

@@ -230,7 +230,8 @@ export async function protect(options: ProtectOptions, given: OperationContext):
   });
   try {
     for (const object of plan.create) created.push(await createOne(context, ownedBy(home, object), false));
-    if (plan.create.some(isAccessBinding) && plan.schedule !== null) await untilServed(context, options, plan.schedule);
+    if (plan.manifests.some(isAccessBinding) && plan.schedule !== null)
+      await untilServed(context, options, plan.schedule);
     if (plan.policy !== null) gates = await readGates(context, options, plan.policy);
   } catch (error) {
     context.signal.throwIfAborted();

@@ -36,7 +36,11 @@ async function untilSettled(context: Context, { namespace, name, kind }: Order):
 }
 
 async function protectAgain(context: Context, plan: RecoveryPlan, given: OperationContext): Promise<ProtectResult> {
-  const { stored, order, secrets } = plan;
+  const { stored, order, secrets, access } = plan;
+  // The restored DataPolicy must not wait for the source's silence, which takes minutes.
+  for (const binding of access)
+    if ((await readExisting(context, binding)) === null)
+      await context.client.create(targetFor(binding), binding, { fieldManager: 'perdure-protect' });
   await untilSettled(context, order);
   await succeedSource(context, plan);
   for (const secret of secrets) {
@@ -56,11 +60,12 @@ async function protectAgain(context: Context, plan: RecoveryPlan, given: Operati
 /** The steps that `recover` would take. Changes nothing. @throws OperationError if it would be refused */
 export async function planRecover(options: RecoverOptions, given: OperationContext): Promise<RestorePlan> {
   const context = accepting(contextOf(given), options);
-  const { stored, choice, order, secrets, silence, isRestored } = await planRecovery(context, options);
+  const { stored, choice, order, secrets, access, silence, isRestored } = await planRecovery(context, options);
   const plan = isRestored
     ? { path: stored.address, namespace: order.namespace, resumes: true, steps: [], notRestored: [], warnings: [] }
     : await planRestore({ ...options, ...choice }, given);
   const steps = [
+    ...access.map(() => ({ name: 'operator', description: `let the operator into namespace ${order.namespace}` })),
     ...(silence
       ? [{ name: 'source', description: 'confirm that the source no longer writes to the store' }, TAKE_OVER]
       : []),

@@ -31,6 +31,8 @@ export interface RecoverOptions extends RestoreOptions, Pick<Order, 'identity' |
 export interface RecoveryPlan extends Pick<RecoverySource, 'stored' | 'choice' | 'replaces'> {
   readonly order: Order;
   readonly secrets: readonly KubeObject[];
+  /** The RoleBinding that the operator needs in order to enforce the restored DataPolicy. */
+  readonly access: readonly KubeObject[];
   /** An earlier command restored the workload, and did not protect it. */
   readonly isRestored: boolean;
   /** The source must not write to the store after `before`, until `deadline`. It is then marked as replaced. */
@@ -116,7 +118,7 @@ export async function planRecovery(context: Context, options: RecoverOptions): P
   const workload = workloadIn(stored, options);
   const { namespace } = stored.backup.metadata;
   const subject = { namespace, name: stored.backup.spec.statefulSet, kind: workload.kind as WorkloadKind };
-  await checkOperator(context, subject).catch(advising('To restore the data first, omit --protect'));
+  const { access } = await checkOperator(context, subject).catch(advising('To restore the data first, omit --protect'));
   const { items } = await client.list<BackupSchedule>({ ...BACKUP_SCHEDULES, namespace });
   const existing = items.find((each) => backsUp(each, workload));
   if (
@@ -131,7 +133,7 @@ export async function planRecovery(context: Context, options: RecoverOptions): P
   const all = (await schedulesInLog(stored, keyFile)) ?? savedSchedules(workload);
   const saved = chooseSchedule(all, source, namespace);
   warnOfOtherKeys(context, stored, keyFile);
-  const common = { stored, choice, replaces: found.replaces, isRestored: found.restored !== undefined };
+  const common = { stored, choice, access, replaces: found.replaces, isRestored: found.restored !== undefined };
   const unknown = `the store does not show whether ${namespace}/${subject.name} still backs up into it from another cluster`;
   if (existing !== undefined) {
     const isShared = addressOf(existing.spec, namespace).replace(/\/+$/, '') === source;

@@ -1,7 +1,7 @@
 // The objects that the chart values `monitoring.*` add. tests/packaging/chart.test.ts compares them with the chart's
 // templates/monitoring.yaml.
 import { parse } from 'yaml';
-import RULES from '../../../../charts/perdure-operator/rules.yml?raw' with { type: 'text' };
+import RULES from '../../../../examples/monitoring/rules.yml?raw' with { type: 'text' };
 import type { Client } from '../../../client/client.ts';
 import type { KubeObject, ResourceId } from '../../../schema/object.ts';
 import { nullIfMissing } from '../../base/reads.ts';
