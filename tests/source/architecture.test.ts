@@ -53,6 +53,7 @@ const ALLOWED: Readonly<Record<string, string>> = {
   'operations/operator/keys.ts -> cluster': 'only the function that issues a certificate, which knows no cluster',
   'operations/operator/install/objects.ts -> ..': 'the example manifests, as text, so that they have one source',
   'operations/operator/install/values.ts -> ..': "the chart's default values, likewise",
+  'operations/operator/install/monitoring.ts -> ..': 'the alert rules, likewise',
   'operations/protect/backup-objects.ts -> ..': 'the example permissions of backups, likewise',
   'node -> apiserver': 'only the NodeEndpoint contract, which the agent implements',
 };
