@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { bed, cluster, deleteNamespace, kubeIn, newNamespace } from '../rig/bed/bed.ts';
 import { KEYS, reachS3, startS3 } from '../rig/bed/s3.ts';
 import { startCli } from '../rig/cli.ts';
@@ -106,6 +106,7 @@ describe("the README's commands on stock PostgreSQL", () => {
     await loseCluster();
     await Promise.all([startS3('s3'), newShop()]);
     await reachS3('s3');
+    vi.stubEnv('AWS_CA_BUNDLE', '');
     await shop.apply(secret('db', SECRET_VALUES));
     await shop.ok(['apply', '-f', '-'], { input: DATABASE });
     await eventually(() => sql('create table orders as select generate_series(1, 1000) id'));
