@@ -593,6 +593,11 @@ spec:
                     state:
                       description: What the profile needs for the next step, or to undo the action.
                       type: string
+                    volumes:
+                      description: The PersistentVolumes that a drain has retained.
+                      type: array
+                      items:
+                        type: string
                 scaleUp:
                   description: The progress of scale-ups. Present while spec.scaleUp.join is set.
                   type: object
@@ -648,6 +653,11 @@ spec:
                         state:
                           description: What the profile needs for the next step, or to undo the action.
                           type: string
+                        volumes:
+                          description: The PersistentVolumes that a drain has retained.
+                          type: array
+                          items:
+                            type: string
                 analysis:
                   description: The judging of the member that was updated last. It ends when its metrics have passed.
                   type: object
@@ -698,6 +708,19 @@ spec:
                         limit:
                           description: The limit that it passed.
                           type: number
+                formerMembers:
+                  description: The members that have left the database, and cannot rejoin with the claims that they had.
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      name:
+                        description: The name of the pod.
+                        type: string
+                      leftAt:
+                        description: When its removal was approved.
+                        type: string
+                        format: date-time
                 renewals:
                   description: The members that do not present the certificate that their Secret has.
                   type: array

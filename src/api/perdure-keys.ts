@@ -52,7 +52,7 @@ export const PERDURE_KEYS: readonly PerdureKey[] = [
     ['data-profile', 'StatefulSet', 'a profile name', 'Selects the profile, regardless of the image name.', 'profiles.md'],
     ['snapshot-repository', 'StatefulSet', 'a repository name', 'Elasticsearch or OpenSearch keeps its backups there.', 'databases/elasticsearch.md#backups'],
     ['ignore-checks', 'StatefulSet', 'check IDs, comma-separated', '`perdure check` skips these checks.', 'reference/checks.md'],
-    ['let-go', 'DataPolicy', 'the name of a member, new workload or action, `acceptData` or `endPermit`', 'Overrides the policy once for that member or workload, abandons that action, accepts a leader that has lost data, or stops waiting for a member.', 'data-policies.md#override-a-hold'],
+    ['let-go', 'DataPolicy, StatefulSet', 'the name of a member, new workload or action, `acceptData` or `endPermit`', 'Overrides the policy once for that member or workload, abandons that action, accepts a leader that has lost data, or stops waiting for a member. On a StatefulSet whose policy was deleted, it lets a held rollout or scale-down continue.', 'data-policies.md#override-a-hold'],
     ['volume-layout', 'PersistentVolumeClaim', '`disk`, `open`', 'The layout of its new volume, unless the StorageClass sets one.', 'volumes.md#layout-of-a-new-volume'],
     ['volume-expansion', 'StorageClass', '`offline`', 'Claim template expansion restarts pods to resize their file systems.', 'opt-ins.md#claim-template-expansion'],
     ['failure', 'Node', '`power-off`, `cut-off`', 'Injects a node failure.', 'faults.md#node-failures'],
@@ -88,6 +88,7 @@ export const PERDURE_KEYS: readonly PerdureKey[] = [
     ['copy', 'objects of a restored copy', 'a workload name', 'Marks the objects and claims of a copy under another name.', 'reference/restore.md#another-name'],
   ]),
   ...keys('perdure.dev', 'annotation', 'Perdure', [
+    ['let-go-expires', 'DataPolicy', 'a name and a time', 'When the unused override expires.', 'data-policies.md#override-a-hold'],
     ['partition', 'StatefulSet', 'integer', 'The partition that the DataPolicy set.', 'reference/data-policies.md#how-it-works'],
     ['data-policy', 'StatefulSet', 'a DataPolicy name', 'Names the policy of a StatefulSet that has another name.', 'data-policies.md#several-statefulsets'],
     ['installation', 'ClusterRole', 'JSON', 'The namespace, version, image source and values of `perdure operator install`.', 'operator.md#configure-and-upgrade'],

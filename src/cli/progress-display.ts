@@ -107,9 +107,9 @@ export class ProgressDisplay {
     return `${description}${detail && `: ${detail}`}${elapsed}`;
   }
 
-  #draw(skipsLog = false): void {
+  #draw(hasUnloggedWrites = false): void {
     if (this.#columns === null) {
-      if (!skipsLog) this.#line(this.#status());
+      if (!hasUnloggedWrites) this.#line(this.#status());
     } else
       this.#write(
         `\r\u001b[K${printable(this.#status())

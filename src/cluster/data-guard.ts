@@ -1,5 +1,6 @@
 import type { Attributes, Judge } from '../apiserver/admission/plugin.ts';
 import { lookup } from '../apiserver/core.ts';
+import { orphans } from '../operations/base/propagation.ts';
 import { amendSizes } from '../operations/growth/amend.ts';
 import type { Guard, GuardedWrite } from '../operations/policy/index.ts';
 import type { KubeObject } from '../schema/object.ts';
@@ -59,6 +60,7 @@ export function guardedWrite(attributes: Attributes): GuardedWrite | null {
   if (group === 'apps' && operation === 'CREATE' && ['statefulsets', 'deployments'].includes(plural))
     return { ...common, kind: 'create', object: { ...object, kind: kind.definition.kind } as unknown as KubeObject };
   if (group === 'apps' && plural === 'statefulsets') {
+    if (operation === 'DELETE' && old !== null && !orphans(deletion)) return { ...common, kind: 'remove', object: old };
     if (operation !== 'UPDATE' || subresource === 'status' || old === null || object === null) return null;
     return { ...common, kind: 'update', object: old, next: object as unknown as typeof old };
   }

@@ -49,8 +49,14 @@ export async function followDataPolicies(options: DataPoliciesOptions): Promise<
     const transport = memberTransport(http, clock);
     const onFailure = (key: string, error: unknown): void => onError?.('data-policy', key, error);
     const common = { client, informers, clock, transport, onError: onFailure };
+    const keeper = async () =>
+      (await import('../operations/custody/departing-volumes.ts')).volumeKeeper({ client: http, clock });
     const policies = new DataPolicies({
       ...common,
+      volumeKeeper: {
+        retain: async (...request) => (await keeper()).retain(...request),
+        settle: async (...request) => (await keeper()).settle(...request),
+      },
       transport: controllerTransport(http, clock),
       events,
       logs: http,

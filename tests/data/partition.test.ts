@@ -48,13 +48,18 @@ it.each([true, false])('causes no conflict for a chart that sets the partition (
   await db.settled(3);
 });
 
-it('keeps the partition while the policy is paused, and gives it back with the policy', async () => {
+it('keeps the partition while the policy is paused or deleted, and gives it back when told to', async () => {
   db = await DataWorld.start({ guard: true });
   await db.configure({ paused: true });
   await clientSideApply(2);
   await db.pass(60_000);
   expect(await db.images()).toEqual(['1', '1', '1']);
   await db.deletePolicy();
+  await db.pass(60_000);
+  await clientSideApply(2);
+  await db.pass(60_000);
+  expect(await db.images()).toEqual(['1', '1', '1']);
+  await db.letSetGo();
   await db.until('all are updated', async () => (await db.images()).join() === '2,2,2');
   const { metadata, status } = await set();
   expect([metadata.annotations?.['perdure.dev/partition'], status.conditions ?? []]).toEqual([undefined, []]);

@@ -189,14 +189,21 @@ it('keeps its permit through a restart', async () => {
   expect([db.mostAway, db.order]).toEqual([1, ['db-4', 'db-3', 'db-2', 'db-1', 'db-0']]);
 });
 
-it('leaves nothing behind that holds the set back', async () => {
+it.each([
+  ['lets it continue', () => db.letSetGo(), '2,2,2'],
+  ['undoes it', () => db.setImage(1), '1,1,1'],
+])('keeps a rollout held after the policy is deleted, until the user %s', async (_, end, images) => {
   db = await DataWorld.start();
   db.dataOf('db-0').silent = true;
   await db.setImage(2);
   await db.phase('Held');
   await db.deletePolicy();
-  await db.until('the set goes on by itself', async () => (await db.images()).join() === '2,2,2');
-  expect(await partition()).toBe(0);
+  await db.pass(10 * 60_000);
+  expect(db.order).toEqual([]);
+  await end();
+  await db.until('it is released', async () => (await partition()) === 0 && (await db.images()).join() === images);
+  const { annotations = {} } = (await db.settle(db.set())).metadata;
+  expect(Object.keys(annotations).filter((key) => key.startsWith('perdure.dev/'))).toEqual([]);
 });
 
 it('begins nothing while it is paused', async () => {

@@ -64,14 +64,14 @@ const INFO = `redis_version:7.4.0\nredis_mode:standalone\nloading:0\npersistent:
 master_replid:a\nmaster_repl_offset:9\ndb0:keys=1000,expires=0\n`;
 
 /** `checks` is what the checks of the next start print. */
-async function database({ checks = '', rollout = {} } = {}) {
+async function database({ checks = '', rollout = {}, info = INFO } = {}) {
   await cluster.apply([configMap('save 5 1'), setWith()]);
   await cluster.waitFor({ ...resources.STATEFUL_SETS, namespace }, 'db', ({ status }) => status?.readyReplicas === 1);
   let policy = { metadata: { namespace, name: 'db', uid: 'p' }, spec: { rollout } };
   const done: string[] = [];
   const answerTo = (words: readonly string[]): string => {
     const text = words.join();
-    if (text.includes('NUMSUB')) return INFO;
+    if (text.includes('NUMSUB')) return info;
     if (words.includes('/conf/redis.conf')) return 'save 5 1\x1e';
     if (text.includes('BGSAVE failed')) done.push(`save ${words.at(-1)}`);
     if (words.includes('keep-copy')) return `/data/${words.at(-1)}\n/data/dump.rdb\n`;
@@ -96,6 +96,15 @@ async function database({ checks = '', rollout = {} } = {}) {
         (error) => refusalReason(error)?.reason ?? Promise.reject(error),
       );
     });
+  const scaleToZero = () =>
+    withAccess(async (access) => {
+      const object = await access.client.get({ ...resources.STATEFUL_SETS, namespace }, 'db');
+      const next = { ...object, spec: { ...object.spec, replicas: 0 } };
+      return new Guard(access).judge({ kind: 'update', object, next, user: 'admin', dryRun: true, force: false }).then(
+        () => 'allowed',
+        (error) => refusalReason(error)?.reason ?? Promise.reject(error),
+      );
+    });
   const rollOut = () =>
     withAccess(async (access) => {
       const members = new DatabaseClient(access);
@@ -113,7 +122,7 @@ async function database({ checks = '', rollout = {} } = {}) {
         (error) => (error.message.includes('--accept side-effects') ? 'refused' : Promise.reject(error)),
       );
   const verdicts = async () => [await stop('evict', true), await stop('delete', true), await rollOut(), await change()];
-  return { stop, verdicts, done, status: () => policy.status };
+  return { stop, scaleToZero, verdicts, done, status: () => policy.status };
 }
 
 it('allows every kind of stop of a healthy member, and a dry run touches nothing', async () => {
@@ -162,4 +171,16 @@ it('does not pause a leader for an eviction that its budget refuses', async () =
   const spec = { minAvailable: 1, selector: { matchLabels: { app: 'db' } } };
   await cluster.apply([{ apiVersion: 'policy/v1', kind: 'PodDisruptionBudget', metadata: { name: 'db' }, spec }]);
   expect([await stop('evict'), done]).toEqual(['BudgetExhausted', []]);
+});
+
+it.each([
+  [true, {}, 'allowed'],
+  [false, {}, 'ScaleToZeroLosesData'],
+  [false, { allowDataLoss: true }, 'allowed'],
+])('judges scaling to 0 with persistence %s and %j', async (persistent, rollout, expected) => {
+  const { scaleToZero } = await database({
+    rollout,
+    info: INFO.replace('persistent:true', `persistent:${persistent}`),
+  });
+  expect(await scaleToZero()).toBe(expected);
 });

@@ -19,6 +19,7 @@ import {
   DATA_POLICIES,
   IDLE_PARTITION,
   OVERRIDE_ANNOTATION,
+  OVERRIDE_EXPIRY_ANNOTATION,
   PARTITION_ANNOTATION,
   policyFor,
   policySpec,
@@ -48,6 +49,7 @@ const PRIORITY_CLASSES = { group: 'scheduling.k8s.io', version: 'v1', resource: 
 /** Annotations that are not saved, because they describe state in the source cluster. */
 const LOCAL_ANNOTATIONS = [
   OVERRIDE_ANNOTATION,
+  OVERRIDE_EXPIRY_ANNOTATION,
   RESTORE_ANNOTATION,
   FORMER_UIDS_ANNOTATION,
   LINEAGE_ANNOTATION,

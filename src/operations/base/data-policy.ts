@@ -16,6 +16,9 @@ export const DATA_POLICIES: ResourceId = { group: 'perdure.dev', version: 'v1alp
  */
 export const OVERRIDE_ANNOTATION = 'perdure.dev/let-go';
 
+/** The controller records here which unused override it has seen, and when that expires: `db-2 2026-06-01T12:15:00Z`. */
+export const OVERRIDE_EXPIRY_ANNOTATION = 'perdure.dev/let-go-expires';
+
 /**
  * A value of `OVERRIDE_ANNOTATION`. It makes the policy accept the leader's current data, even if that data does not
  * match what the policy recorded earlier (`status.history`). The value is not a valid object name, so it cannot be
@@ -31,6 +34,9 @@ export const PARTITION_ANNOTATION = 'perdure.dev/partition';
 
 /** A StatefulSet annotation that names the set's DataPolicy, if their names differ. Used only in messages. */
 export const POLICY_ANNOTATION = 'perdure.dev/data-policy';
+
+/** The value of `POLICY_ANNOTATION` while a rollout or scale-down stays held after its policy was deleted. */
+export const DELETED_POLICY = '(deleted)';
 
 /**
  * The value of `rollingUpdate.partition` between rollouts. It exceeds any replica count, so no pod gets a new template
@@ -149,6 +155,8 @@ export interface ActionStatus<Name extends string = ActionName> {
   readonly error?: string;
   /** What the profile needs for its next step, or for the undo. */
   readonly state?: string;
+  /** The PersistentVolumes that `drain` has retained. */
+  readonly volumes?: readonly string[];
 }
 
 /** A copy of a leader's data on its own volume, for the time of its restart (policy/restart-copy.ts). */
@@ -175,6 +183,12 @@ export interface Renewal {
   readonly since?: string;
   /** The UID of the pod that was restarted for it. */
   readonly restartedPod?: string;
+}
+
+/** A member that a scale-down has taken out of the database's membership. */
+export interface FormerMember {
+  readonly name: string;
+  readonly leftAt: string;
 }
 
 /** Where a StatefulSet's data was last seen. The record outlives the StatefulSet, and applies while the claim exists. */
@@ -321,6 +335,7 @@ export interface PolicyStatus extends StoredReason {
   readonly action?: ActionStatus;
   readonly scaleUp?: ScaleUpStatus;
   readonly analysis?: AnalysisStatus;
+  readonly formerMembers?: readonly FormerMember[];
   readonly renewals?: readonly Renewal[];
   /** The profile's `afterRollout` is still to run. */
   readonly afterRolloutDue?: boolean;

@@ -154,6 +154,7 @@ const lastStep = {
   progress: freeForm('What is left to do, or why it is blocked: reason, params and message.'),
   error: text('Why the last step failed.'),
   state: text('What the profile needs for the next step, or to undo the action.'),
+  volumes: strings('The PersistentVolumes that a drain has retained.'),
 };
 
 const status = observedStatus('What the policy is doing.', {
@@ -298,6 +299,10 @@ const status = observedStatus('What the policy is doing.', {
       value: number('Its value.'),
       limit: number('The limit that it passed.'),
     }),
+  }),
+  formerMembers: listOf('The members that have left the database, and cannot rejoin with the claims that they had.', {
+    name: text('The name of the pod.'),
+    leftAt: time('When its removal was approved.'),
   }),
   renewals: listOf('The members that do not present the certificate that their Secret has.', {
     member: text('The name of the pod.'),

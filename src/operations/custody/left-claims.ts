@@ -8,6 +8,7 @@ import { kubectl } from '../base/commands.ts';
 import { type Context, contextOf, type OperationContext } from '../base/context.ts';
 import type { Pod } from '../base/observed.ts';
 import { nullIfMissing } from '../base/reads.ts';
+import type { Departure } from '../policy/departing-volumes.ts';
 import type { KeepClaims, LeftClaims } from '../policy/scale-up/run.ts';
 import { detached, nameOf } from '../workload/objects.ts';
 import { templateNames } from '../workload/volumes.ts';
@@ -20,34 +21,40 @@ import { withSwapLock } from './swap/lock.ts';
 import { checkSwappable, missingPermission, whyNoNewVolumes } from './swap/preflight.ts';
 import { claimsIn, rebind, restorePolicies, volumeOf } from './swap/rebind.ts';
 import { isCommitted } from './swap/run-swap.ts';
-import { createSet, forgetSet, setsIn, type VolumeSet } from './swap/volume-set.ts';
+import { type Binding, createSet, forgetSet, setsIn, type VolumeSet } from './swap/volume-set.ts';
 
-const idOf = ({ member, since }: LeftClaims): string =>
+export const idOf = ({ member, since }: Pick<LeftClaims, 'member' | 'since'>): string =>
   `${createHash('sha256').update(`${member} ${since}`).digest('hex').slice(0, 5)}-old`;
 
-async function claimsOf(context: Context, { set, member }: LeftClaims): Promise<readonly KubeObject[]> {
+export async function claimsOf(context: Context, { set, member }: Departure): Promise<readonly KubeObject[]> {
   const names = templateNames(set).map((template) => `${template}-${member}`);
   return (await claimsIn(context, set.metadata.namespace ?? '')).filter((claim) => names.includes(nameOf(claim)));
 }
 
-async function record(context: Context, left: LeftClaims, claims: readonly KubeObject[]): Promise<VolumeSet> {
-  const { set, member } = left;
-  const bindings = claims.map(async (each) => bindingOf(successorOf(each), await volumeOf(context, each), each));
+export async function record(
+  context: Context,
+  { set, member }: Departure,
+  id: string,
+  bindings: readonly Binding[],
+): Promise<VolumeSet> {
   const kept: VolumeSet = {
     namespace: set.metadata.namespace ?? '',
-    id: idOf(left),
+    id,
     createdAt: rfc3339Micro(context.clock.now()),
     reason: `${member} had left the database in a scale-down`,
     workload: detached(set as unknown as KubeObject),
     member,
     isOnlyReadable: true,
-    bindings: await Promise.all(bindings),
+    bindings,
     templates: [],
     objects: [],
   };
   await createSet(context, kept);
   return kept;
 }
+
+export const bindingsOf = (context: Context, claims: readonly KubeObject[]): Promise<readonly Binding[]> =>
+  Promise.all(claims.map(async (each) => bindingOf(successorOf(each), await volumeOf(context, each), each)));
 
 /** Deletes the member's pod, if `holdsData` says that it is not a new one. */
 async function stop(context: Context, left: LeftClaims, holdsData: () => Promise<boolean>): Promise<void> {
@@ -80,7 +87,7 @@ async function keep(context: Context, left: LeftClaims): Promise<string | null> 
     const why = await whyNoNewVolumes(context, namespace, bound);
     if (why !== undefined) return why;
     await checkSwappable(context, namespace, null, bound.map(nameOf), (pod) => nameOf(pod) === left.member);
-    return move(context, left, await record(context, left, bound));
+    return move(context, left, await record(context, left, idOf(left), await bindingsOf(context, bound)));
   }
   return move(context, left, begun);
 }
@@ -90,17 +97,25 @@ async function move(context: Context, left: LeftClaims, kept: VolumeSet): Promis
   return null;
 }
 
+/** Runs `work` under the workload's lock. Returns a string to say why it cannot. */
+export async function asPolicy<T>(
+  given: OperationContext,
+  { set, policy }: Departure,
+  work: (context: Context) => Promise<T>,
+): Promise<T | string> {
+  const context = contextOf(given);
+  const { namespace = '', name: workload = '' } = set.metadata;
+  const missing = await missingPermission(context, namespace);
+  if (missing !== undefined) return `${missing}. Install the operator with the value scaleUp.claims`;
+  const command = kubectl(namespace, 'wait', '--for=condition=Settled', `datapolicy/${policy}`);
+  const lock = { namespace, workload, command };
+  const journal = await abandonedJournal<RestoreRecord>(context, { ...lock, operation: 'restore' });
+  if (journal !== null && journal.state.command !== command)
+    return `"${journal.state.command ?? 'perdure restore'}" has not finished`;
+  return withSwapLock(context, lock, journal, work);
+}
+
 export const claimKeeper =
   (given: OperationContext): KeepClaims =>
-  async (left) => {
-    const context = contextOf(given);
-    const { namespace = '', name: workload = '' } = left.set.metadata;
-    const missing = await missingPermission(context, namespace);
-    if (missing !== undefined) return `${missing}. Install the operator with the value scaleUp.claims`;
-    const command = kubectl(namespace, 'wait', '--for=condition=Settled', `datapolicy/${left.policy}`);
-    const lock = { namespace, workload, command };
-    const journal = await abandonedJournal<RestoreRecord>(context, { ...lock, operation: 'restore' });
-    if (journal !== null && journal.state.command !== command)
-      return `"${journal.state.command ?? 'perdure restore'}" has not finished`;
-    return withSwapLock(context, lock, journal, (locked) => keep(locked, left));
-  };
+  (left) =>
+    asPolicy(given, left, (locked) => keep(locked, left));

@@ -172,6 +172,10 @@ export interface DataProfile {
   readonly actions?: Readonly<Partial<Record<ActionName, DeclaredAction>>>;
   /** Built-in profiles only. */
   readonly scaleUp?: ScaleUpDriver;
+  /** Built-in profiles only: a member that has left the membership cannot rejoin with its old data. */
+  readonly leavesForGood?: true;
+  /** Built-in profiles only: a client can write to a member past its log, so no position shows that it has no data of its own. */
+  readonly hasUnloggedWrites?: true;
   readonly backup?: BackupProfile;
   /** Built-in profiles only: used instead of `backup` if the user passes `--physical`. */
   readonly physicalBackup?: BackupProfile;

@@ -15,7 +15,9 @@ import { type DatabaseAccess, openSession } from './session.ts';
 
 const MIN_FREE_KIB = 1024;
 
-function writesAfter(output: string, directory: string): Report['writes'] {
+export const diskQuery = (directory: string): readonly string[] => shell([DISK], directory);
+
+export function writesAfter(output: string, directory: string): Report['writes'] {
   const [blocks, inodes] = [...output.matchAll(/ (\d+) +\d+ +(\d+) +(?:\d+%|-) /g)].map(([, total, free]) => ({
     total: Number(total),
     free: Number(free),
@@ -51,7 +53,7 @@ export async function withDiskChecked(reports: Reports, session: Session): Promi
   const leader = session.members.find(({ name }) => reports[name]?.role === 'leader');
   const { directory, persistent, writes } = (leader && reports[leader.name]) ?? {};
   if (leader === undefined || !directory?.startsWith('/') || persistent === false) return reports;
-  const output = await session.exec(leader, shell([DISK], directory)).catch((error: Error) => error);
+  const output = await session.exec(leader, diskQuery(directory)).catch((error: Error) => error);
   const accepts = writes && !isUnknown(writes) && (writes.refusal === null || writes.partial);
   const failed = output instanceof Error;
   const found = failed ? unknown(`df failed: ${output.message}`) : writesAfter(output, directory);
@@ -83,7 +85,7 @@ async function readConfiguredDirectory(member: MemberFacts, access: DatabaseAcce
   const peer = session.members.find(({ name }) => name === member.name)!;
   const [directory] = configuredIn(peer.container, access.sets.find(({ pods }) => pods.includes(peer.pod))!.set);
   if (directory === undefined) return undefined;
-  return { peer, directory, output: await session.exec(peer, shell([DISK], directory)) };
+  return { peer, directory, output: await session.exec(peer, diskQuery(directory)) };
 }
 
 /**

@@ -23,8 +23,8 @@ const MAX_LIST_LENGTH = 90_000;
  * CEL expressions for the names of the pod and StatefulSet that a request is about. Requests are matched by name
  * because an Eviction carries no labels, so an objectSelector cannot tell whether its pod has a policy.
  */
-const POD_NAME = "(request.operation == 'DELETE' ? oldObject.metadata.name : request.name)";
-const SET_NAME = `(request.resource.resource == 'statefulsets' ? request.name : ${POD_NAME}.substring(0, ${POD_NAME}.lastIndexOf('-')))`;
+const OBJECT_NAME = "(request.operation == 'DELETE' ? oldObject.metadata.name : request.name)";
+const SET_NAME = `(request.resource.resource == 'statefulsets' ? ${OBJECT_NAME} : ${OBJECT_NAME}.substring(0, ${OBJECT_NAME}.lastIndexOf('-')))`;
 /**
  * Matches cleanup requests, which must succeed even while the operator is down. These requests delete pods that have
  * terminated, or whose node, namespace or owner is gone.

@@ -4,13 +4,17 @@ import { compactSource } from '../../client/compact-source.ts';
 import type { PodExec } from '../../client/exec.ts';
 import { Informer } from '../../client/informer.ts';
 import { InformerFactory } from '../../client/informer-factory.ts';
+import { keyOf } from '../../client/meta.ts';
 import { hasPorts } from '../../client/port-forward.ts';
+import { STATEFUL_SETS } from '../../client/resources.ts';
 import { BACKUP_SCHEDULES } from '../base/backup-schedule.ts';
 import type { DataPolicy } from '../base/data-policy.ts';
+import { volumeKeeper } from '../custody/departing-volumes.ts';
 import { claimKeeper } from '../custody/left-claims.ts';
 import { startGrowth } from '../growth/controller.ts';
 import { withKeptShells } from '../members/kept-shells.ts';
 import { DATA_POLICIES, DataPolicies, type DataPoliciesOptions } from '../policy/index.ts';
+import { mayHoldRemovals } from '../policy/orphaned.ts';
 import { setKeysOf } from '../policy/policy-index.ts';
 import { checkCaches } from './cache-check.ts';
 import {
@@ -57,6 +61,7 @@ export function startTerm(options: TermOptions): Pick<DataPolicies, 'stop' | 'wr
     informers,
     queryTransport,
     keepClaims: claimKeeper({ client, clock }),
+    volumeKeeper: volumeKeeper({ client, clock }),
     ports: hasPorts(client) ? client : undefined,
   });
   policies.start().catch((error: unknown) => onError('controller', error));
@@ -92,6 +97,7 @@ function keepFailClosed(
   const cache = informers.informer<DataPolicy>(DATA_POLICIES);
   const users = [cache, informers.informer(BACKUP_SCHEDULES)];
   const deniedAmong = ownAccess(client, clock);
+  const statefulSets = informers.informer(STATEFUL_SETS);
   const stop = resync({
     ...{ clock, informers: [configurations, ...users], everyMs: RESYNC_MS },
     onError: (error) => onError('webhook', error),
@@ -102,8 +108,9 @@ function keepFailClosed(
         throw error;
       });
       // If this watch stalls, `checkCaches` ends the term.
-      await cache.start();
-      const sets = cache.list().flatMap(setKeysOf);
+      await Promise.all([cache.start(), statefulSets.start()]);
+      const shrinking = statefulSets.list().filter(mayHoldRemovals).map(keyOf);
+      const sets = [...new Set([...cache.list().flatMap(setKeysOf), ...shrinking])];
       const denied = await deniedAmong(users.flatMap((each) => each.list().map(({ metadata }) => metadata.namespace!)));
       policies.setReach(reachOf(configuration, missing, denied));
       schedules.setScope(without(scopeOf(configuration), denied));

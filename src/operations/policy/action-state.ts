@@ -6,6 +6,7 @@ import type { ActionName, ActionStatus, Permit } from '../base/data-policy.ts';
 import { isTerminating } from '../base/facts/pod-facts.ts';
 import type { Pod } from '../base/observed.ts';
 import { hasAction } from '../members/query.ts';
+import { settlesVolumes } from './departing-volumes.ts';
 import { outdatedOf } from './fence.ts';
 import { updateGate } from './gates.ts';
 import { type AnyActionName, about, progress, type Statement } from './reasons.ts';
@@ -59,10 +60,14 @@ function isNextUpdate(name: string | undefined, snapshot: PolicySnapshot): boole
 /** Builds the follow-up action `name`, which inherits the previous action's member and saved state. */
 function successor(
   name: ActionName,
-  { profile, member, id, state }: ActionStatus,
+  { profile, member, id, state, volumes }: ActionStatus,
   { now }: PolicySnapshot,
 ): ActionStatus {
-  const kept = { ...(member !== undefined && { member }), ...(id !== undefined && { id }) };
+  const kept = {
+    ...(member !== undefined && { member }),
+    ...(id !== undefined && { id }),
+    ...(volumes && { volumes }),
+  };
   return { name, profile, ...kept, ...(state !== undefined && { state }), since: rfc3339(now) };
 }
 
@@ -161,7 +166,8 @@ export function checkAction(given: PolicySnapshot, permit: Permit | undefined): 
   const isFree = stored === undefined || stored.name === 'afterRollout';
   const next = (isFree ? unprepared(given) : undefined) ?? (stored && advance(stored, permit, snapshot));
   const isNew = next !== undefined && next.name !== stored?.name;
-  const action = isNew && next.name !== 'drain' && !hasAction(profile, next.name) ? undefined : next;
+  const isEmpty = isNew && next.name !== 'drain' && !hasAction(profile, next.name) && !settlesVolumes(next);
+  const action = isEmpty ? undefined : next;
   const hasEnded = next === undefined && stored !== undefined && hasAction(profile, stored.name);
   const isFollowedUp = action?.name === 'afterStart' && permit !== undefined && permit.member === action.member;
   const isReplaced =

@@ -6,12 +6,12 @@ import { isReady } from '../base/facts/pod-facts.ts';
 import type { Pod } from '../base/observed.ts';
 import type { Reason } from '../base/reason.ts';
 import { shortened } from '../base/text.ts';
-import type { Step } from '../databases/driver.ts';
 import { hasAction } from '../members/query.ts';
 import { causeOf, responds } from '../members/verdicts.ts';
 import { actionEvent, newAction } from './action-state.ts';
 import { withOverrideWarning } from './data-gates.ts';
 import { type Decision, type DecisionBase, held, holdingWith, overrideCommand } from './decision.ts';
+import { keepsVolumes, type VolumeStep } from './departing-volumes.ts';
 import { type AnyActionName, about, gate, progress } from './reasons.ts';
 import { allMembers, isStopped } from './sets.ts';
 import { type PolicySnapshot, reportOf, whyUnhealthy } from './snapshot.ts';
@@ -27,17 +27,20 @@ export function describeAction(action: ActionStatus<AnyActionName>): Reason {
 }
 
 /** Returns the action's new status, given the result of a step or the error that the step threw. */
-export function afterStep<Name extends string>(action: ActionStatus<Name>, result: Step | Error): ActionStatus<Name> {
+export function afterStep<Name extends string>(
+  action: ActionStatus<Name>,
+  result: VolumeStep | Error,
+): ActionStatus<Name> {
   const { done: _, blocked: __, remaining: ___, progress: ____, error: _____, ...kept } = action;
   if (result instanceof Error) return { ...kept, error: shortened(result.message, 300) };
-  const { done, blocked, remaining, state = action.state } = result;
+  const { done, blocked, remaining, volumes, state = action.state } = result;
   if (Buffer.byteLength(state ?? '') > MAX_STATE_BYTES)
     return { ...kept, error: `the profile returned more than ${MAX_STATE_BYTES} bytes of state` };
   const { cause } = causeOf(result);
   const outcome = done
     ? { done }
     : { ...(blocked && { blocked }), ...(remaining !== undefined && { remaining }), ...(cause && { progress: cause }) };
-  return { ...kept, ...outcome, ...(state !== undefined && { state }) };
+  return { ...kept, ...outcome, ...(state !== undefined && { state }), ...(volumes && { volumes }) };
 }
 
 /**
@@ -117,8 +120,11 @@ export function prepare(pod: Pod | null, snapshot: PolicySnapshot, base: Decisio
  * Whether a leaving member must go through a `drain` action. A profile that defines only `afterLeave` gets a no-op
  * drain, because `afterLeave` starts only after a drain has finished.
  */
-const drains = ({ profile }: PolicySnapshot): boolean =>
-  hasAction(profile, 'drain') || hasAction(profile, 'afterLeave');
+function drains(snapshot: PolicySnapshot): boolean {
+  const { profile, status } = snapshot;
+  const hasBegun = status.action?.name === 'drain';
+  return hasAction(profile, 'drain') || hasAction(profile, 'afterLeave') || keepsVolumes(snapshot) || hasBegun;
+}
 
 /**
  * Moves the data off a member whose removal has passed the gates. Null once the database says that the member may
@@ -144,7 +150,12 @@ export function drain(name: string, snapshot: PolicySnapshot, base: DecisionBase
 export function drainGate(name: string, snapshot: PolicySnapshot): Reason | null {
   const { spec, facts, status } = snapshot;
   const isOurs = drains(snapshot) && !spec.paused && !facts.onDelete;
-  return leaveGate(name, snapshot) ?? (isOurs && !isDrained(name, status.action) ? gate.NotDrained({}) : null);
+  const closed = leaveGate(name, snapshot);
+  if (closed !== null || isDrained(name, status.action)) return closed;
+  if (isOurs) return gate.NotDrained({});
+  return keepsVolumes(snapshot)
+    ? gate.ClaimsNotKept({ error: 'the policy is paused, or the strategy is OnDelete' })
+    : null;
 }
 
 /**

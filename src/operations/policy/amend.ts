@@ -2,8 +2,10 @@ import { deepEqual } from '../../base/json.ts';
 import { rfc3339 } from '../../base/time.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { kubectl } from '../base/commands.ts';
-import { PARTITION_ANNOTATION, POLICY_ANNOTATION } from '../base/data-policy.ts';
+import { PARTITION_ANNOTATION, POLICY_ANNOTATION, withOverrideHint } from '../base/data-policy.ts';
+import { continueCommand, isOrphaned } from './orphaned.ts';
 import { PARTITION_MANAGER, partitionOf, recordedPartition } from './partition.ts';
+import { gate } from './reasons.ts';
 
 /** An update of a StatefulSet during mutating admission. */
 export interface SetUpdate {
@@ -53,6 +55,7 @@ function withManagedPartition({ old, next }: SetUpdate): Amendment {
   if (recorded === undefined) return UNCHANGED;
   const { namespace = '' } = old.metadata;
   const name = policyNameOf(old);
+  const orphaned = isOrphaned(old) && withOverrideHint(gate.PolicyDeleted({}).message, continueCommand(old));
   const changes: FieldChange[] = [];
   const warnings: string[] = [];
   if (recordedPartition(next) !== recorded) {
@@ -73,7 +76,7 @@ function withManagedPartition({ old, next }: SetUpdate): Amendment {
       `DataPolicy ${name} gates this rollout. Helm 3's --wait and kubectl rollout status do not wait for it; use: ${wait}`,
     );
   }
-  return { changes, warnings };
+  return { changes, warnings: orphaned && warnings.length > 0 ? [orphaned] : warnings };
 }
 
 const policyNameOf = ({ metadata }: KubeObject): string =>

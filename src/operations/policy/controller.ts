@@ -33,6 +33,7 @@ import { DatabaseClient, type DatabaseClientOptions } from './database-client.ts
 import { decide, needsAnswers } from './decide.ts';
 import type { Decision } from './decision.ts';
 import { newPermit } from './decision.ts';
+import type { VolumeKeeper } from './departing-volumes.ts';
 import { Executor, type Observation } from './executor.ts';
 import { outdatedOf } from './fence.ts';
 import { HOLD_RENEWAL_MS, newHolds, withCurrentHolds } from './held-evictions.ts';
@@ -40,7 +41,9 @@ import { inputsOf, isIdle } from './idle.ts';
 import { beginRestart } from './leader-restart.ts';
 import { isMemberStatusOutdated } from './members.ts';
 import { writePolicyMetrics } from './metrics.ts';
-import { isPartitionManaged, releasePartition } from './partition.ts';
+import { releaseUnlessBusy } from './orphaned.ts';
+import { ageOverride, expiryOf } from './override.ts';
+import { isPartitionManaged } from './partition.ts';
 import { indexBySet, setKeysOf } from './policy-index.ts';
 import { QueryTimes } from './query-times.ts';
 import { PolicyReader, type PolicyTarget, readPolicyOf } from './reader.ts';
@@ -87,6 +90,8 @@ export interface DataPoliciesOptions extends DatabaseClientOptions {
   readonly queryTransport?: MemberTransport;
   /** Default: the claims that a scale-down left cannot be set aside. */
   readonly keepClaims?: KeepClaims;
+  /** Default: a scale-down that has to keep volumes is held. */
+  readonly volumeKeeper?: VolumeKeeper;
   /** Timeline entries are also recorded as events on the StatefulSet, where `kubectl describe` shows them. */
   readonly events: EventRecorders;
   readonly onError?: ((key: string, error: unknown) => void) | undefined;
@@ -227,23 +232,27 @@ export class DataPolicies {
   /** Reconciles a `namespace/name` key. It may name a policy, a StatefulSet that has lost its policy, or both. */
   async #reconcile(key: string): Promise<number | undefined> {
     const { namespace, name } = splitKey(key);
-    const policy = await this.#reader.policy(namespace, name);
-    if (policy === null || !setsOf(policy).includes(name)) await this.#release(namespace, name);
-    if (policy === null) {
+    const stored = await this.#reader.policy(namespace, name);
+    if (stored === null || !setsOf(stored).includes(name)) await this.#release(namespace, name);
+    if (stored === null) {
       this.#logs?.forget(key);
       this.#certificates?.forget(key);
       this.#queries.forget(key);
       return undefined;
     }
-    const gap = this.#reach?.(policy);
-    if (gap?.reason === 'NamespaceNotServed') return this.#giveUp(policy, 'Held', name, gap);
+    const gap = this.#reach?.(stored);
+    if (gap?.reason === 'NamespaceNotServed') return this.#giveUp(stored, 'Held', name, gap);
+    const { client, clock } = this.#options;
+    const policy = await ageOverride(client, stored, clock.now());
+    const expiry = expiryOf(policy);
+    if (expiry !== undefined) this.#queue.addAfter(key, expiry - clock.now());
     const sets = await this.#reader.sets(policy);
     const missing = setsOf(policy).find((each) => !sets.some(({ metadata }) => metadata.name === each));
     if (missing !== undefined)
       return this.#giveUp(policy, 'Waiting', missing, progress.StatefulSetNotFound({ name: missing, namespace }));
     const rivals = setsOf(policy).every((each) => each === name)
       ? []
-      : (await this.#options.client.list<DataPolicy>({ ...DATA_POLICIES, namespace })).items;
+      : (await client.list<DataPolicy>({ ...DATA_POLICIES, namespace })).items;
     const found = await this.#reader.at(policy, sets);
     const conflict = whyContested(policy, rivals) ?? whyMixed(found.snapshot);
     if (conflict !== undefined) return this.#giveUp(policy, 'Held', name, conflict);
@@ -256,10 +265,11 @@ export class DataPolicies {
   }
 
   async #release(namespace: string, name: string): Promise<void> {
-    const { client } = this.#options;
+    const { client, events } = this.#options;
     const set = await this.#reader.set(namespace, name);
     if (set === null || !isPartitionManaged(set)) return;
-    if ((await readPolicyOf(client, namespace, name)) === null) await releasePartition(client, set);
+    const recorder = events.recorder({ component: 'data-policy' });
+    if ((await readPolicyOf(client, namespace, name)) === null) await releaseUnlessBusy(client, recorder, set);
   }
 
   /** Reports why the members are no longer queried, and withdraws what was known about them. */

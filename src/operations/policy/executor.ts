@@ -5,13 +5,14 @@ import { type ActionStatus, POLICY_ANNOTATION, type PolicyStatus } from '../base
 import type { SetFacts } from '../base/facts/set-facts.ts';
 import { DatabaseClient, type DatabaseClientOptions } from './database-client.ts';
 import { type Decision, type Switchover, switchoverFailed } from './decision.ts';
+import { type VolumeKeeper, withVolumeStep } from './departing-volumes.ts';
 import { followRestart, withRestart } from './leader-restart.ts';
 import { ownsPartitionField, recordedPartition, writePartition } from './partition.ts';
 import { objectOf, PolicyReader, type PolicyTarget } from './reader.ts';
 import { about, certificates, progress, type Statement } from './reasons.ts';
 import { ROLE_LABEL, roleChanges } from './roles.ts';
 import { type KeepClaims, runScaleUpStep } from './scale-up/run.ts';
-import { governedSets, waitingPartition } from './sets.ts';
+import { focusOn, governedSets, waitingPartition } from './sets.ts';
 import { isObserved, leadersOf, type PolicySnapshot } from './snapshot.ts';
 import { storeAction, storeDecision, storeEvent } from './store.ts';
 import { checkLocationsStored } from './succession/stored.ts';
@@ -27,6 +28,7 @@ interface ExecutorOptions extends DatabaseClientOptions {
   readonly observe: (target: PolicyTarget) => Promise<Observation>;
   readonly isStopped: () => boolean;
   readonly keepClaims?: KeepClaims | undefined;
+  readonly volumeKeeper?: VolumeKeeper | undefined;
 }
 
 /** Stores a decision and carries it out. */
@@ -132,7 +134,9 @@ export class Executor {
 
   async #step(found: Observation, action: ActionStatus): Promise<void> {
     if (this.#options.isStopped()) return;
-    const result = await this.#database.step(found, action);
+    const snapshot = focusOn(action.member, found.snapshot);
+    const step = () => this.#database.step(found, action);
+    const result = await withVolumeStep(this.#options.volumeKeeper, snapshot, action, step);
     await storeAction(this.#options.client, found.policy, action, result);
   }
 

@@ -2,6 +2,7 @@ import { deepEqual } from '../../base/json.ts';
 import { parseTime } from '../../base/time.ts';
 import type { InformerFactory } from '../../client/informer-factory.ts';
 import { controllerOf, keyOf, objectKey } from '../../client/meta.ts';
+import { STATEFUL_SETS } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { isStatus } from '../../schema/status.ts';
 import { type ActionStatus, DATA_POLICIES, type DataPolicy, type PolicyStatus } from '../base/data-policy.ts';
@@ -16,17 +17,21 @@ import { approvalOf } from './approval.ts';
 import { DatabaseClient, type DatabaseClientOptions } from './database-client.ts';
 import { type Switchover, switchoverFailed } from './decision.ts';
 import type { Observation } from './executor.ts';
+import { whyCannotRejoin } from './former-members.ts';
 import { withFailedSwitchoverHeld, withHold } from './held-evictions.ts';
+import { whyDeletionLosesData, whyStopLosesData } from './last-copy.ts';
 import { type Begun, beginRestart, needsCopy, withRestart } from './leader-restart.ts';
 import { isLost, isTaintEviction } from './lost-node.ts';
+import { continueCommand, holdsRemoval } from './orphaned.ts';
+import { isPartitionManaged } from './partition.ts';
 import { indexBySet } from './policy-index.ts';
 import { PolicyReader, type PolicyTarget, stateOf } from './reader.ts';
 import { about, gate, progress } from './reasons.ts';
-import { type Refusal, refusalOf } from './refusal.ts';
+import { Refusal, refusalOf } from './refusal.ts';
 import { mayBeRejected, whyChangeRejected } from './replace.ts';
 import { whyRestartUnsafe } from './restart-effects.ts';
 import { SlowQueries } from './slow-queries.ts';
-import { getsOtherRevision, type PolicySnapshot } from './snapshot.ts';
+import { getsOtherRevision, type ObjectSnapshot, type PolicySnapshot } from './snapshot.ts';
 import { withAnswers, withEvents, withPhase } from './status.ts';
 import { judgeStop, judgeWithoutQuery, type StopRequest, type Verdict } from './stop.ts';
 import { isStoppedByChange, whyBudgetRefuses } from './stop-context.ts';
@@ -43,8 +48,9 @@ export interface ReviewContext {
 
 /** An API write that is under admission review. */
 export interface GuardedWrite extends ReviewContext {
-  readonly kind: 'create' | 'delete' | 'evict' | 'update';
-  /** The workload to create, the pod to delete or evict, or the StatefulSet before the update. */
+  /** `remove` deletes a StatefulSet together with the objects that it owns. */
+  readonly kind: 'create' | 'delete' | 'evict' | 'remove' | 'update';
+  /** The workload to create, the pod to delete or evict, or the StatefulSet before its update or removal. */
   readonly object: KubeObject;
   /** The StatefulSet after the update. */
   readonly next?: KubeObject;
@@ -64,6 +70,10 @@ const RENEWAL_MS = 20_000;
 /** Kubelets' usernames. Their deletions are safe, because they come only after the pod's containers have exited. */
 const NODES = /^system:node(:|$)/;
 const CONTROLLERS = /^system:(?!serviceaccount:(?!kube-system:))/;
+/** They delete only what has already lost its namespace or owner, and would retry for ever. */
+const CLEANERS = /^system:serviceaccount:kube-system:(namespace-controller|generic-garbage-collector)$/;
+/** The name of all controllers, those two among them, where they have no service accounts. */
+const CONTROLLER_MANAGER = 'system:kube-controller-manager';
 
 type Allowed = Verdict & { readonly kind: 'allowed'; readonly begun?: Begun | undefined };
 type Refused = Verdict & { readonly kind: 'refused' };
@@ -102,9 +112,6 @@ export class Guard {
 
   /** How mutating admission changes an update of a StatefulSet. */
   amend(update: Omit<SetUpdate, 'now'>): Amendment | null {
-    // Amend status updates even if the StatefulSet has no policy. An earlier amendment may have added a condition to
-    // the status, and that condition must be removed once the policy is deleted.
-    if (update.subresource !== 'status' && !this.#mayHavePolicy(keyOf(update.old))) return null;
     return amendSetUpdate({ ...update, now: this.#options.clock.now() });
   }
 
@@ -120,10 +127,23 @@ export class Guard {
       return cached?.length === 0 ? null : admitWorkload(client, clock, write);
     }
     if (kind === 'update') return this.#mayHavePolicy(keyOf(object)) ? this.#judgeChange(write) : null;
+    if (kind === 'remove') {
+      const isCleanup = CLEANERS.test(user) || user === CONTROLLER_MANAGER;
+      return this.#mayHavePolicy(keyOf(object)) && !isCleanup ? this.#judgeRemoval(write) : null;
+    }
     const owner = controllerOf(object);
     if (owner?.kind !== 'StatefulSet' || NODES.test(user)) return null;
     const key = objectKey(object.metadata.namespace, owner.name);
-    return this.#mayHavePolicy(key) ? this.#judgeStop(write, owner.name) : null;
+    if (this.#mayHavePolicy(key)) return this.#judgeStop(write, owner.name);
+    const set = this.#options.informers?.informer(STATEFUL_SETS).byKey(key);
+    return set !== undefined && isPartitionManaged(set) ? this.#judgeOrphan(write, owner.name) : null;
+  }
+
+  async #judgeOrphan(write: GuardedWrite, setName: string): Promise<void> {
+    const { namespace = '', name = '', deletionTimestamp } = write.object.metadata;
+    if (deletionTimestamp !== undefined || CLEANERS.test(write.user)) return;
+    const set = await this.#reader.set(namespace, setName);
+    if (set !== null && holdsRemoval(set, name)) throw new Refusal(write, gate.PolicyDeleted({}), continueCommand(set));
   }
 
   async #queried(found: PolicyTarget, { onQuery }: ReviewContext): Promise<PolicySnapshot> {
@@ -165,8 +185,9 @@ export class Guard {
         setName,
         attempt === 1 ? write.policy : undefined,
       );
-      const pod = target?.pods.find((each) => each.metadata.uid === metadata.uid);
-      if (target === null || pod === undefined) return;
+      if (target === null) return this.#judgeOrphan(write, setName);
+      const pod = target.pods.find((each) => each.metadata.uid === metadata.uid);
+      if (pod === undefined) return;
       // A terminating PVC disappears with its pod, so `withClaimsOf` reports it as a risk. Skip that check if a user
       // deletes the pod directly. Deleting a PVC and then its pod is how users discard a volume on purpose.
       const isDeliberate = write.kind === 'delete' && !request.byController;
@@ -337,14 +358,32 @@ export class Guard {
   }
 
   async #judgeChange(write: GuardedWrite): Promise<void> {
-    const { object, next, dryRun } = write;
-    const { namespace = '', name = '' } = object.metadata;
+    const { object, next } = write;
     if (next === undefined || !mayBeRejected(object, next)) return;
+    const { client } = this.#options;
+    await this.#judgeSet(
+      write,
+      async (snapshot, query) =>
+        (await whyChangeRejected(object, next, snapshot, query)) ??
+        (await whyStopLosesData(client, next, snapshot, query)) ??
+        whyCannotRejoin(client, next, snapshot),
+    );
+  }
+
+  #judgeRemoval(write: GuardedWrite): Promise<void> {
+    return this.#judgeSet(write, (snapshot, query) => whyDeletionLosesData(this.#options.client, snapshot, query));
+  }
+
+  async #judgeSet(
+    write: GuardedWrite,
+    objection: (snapshot: ObjectSnapshot, query: () => Promise<PolicySnapshot>) => Promise<Reason | null>,
+  ): Promise<void> {
+    const { namespace = '', name = '' } = write.object.metadata;
     const found = await this.#reader.find(namespace, name, write.policy);
     if (found === null) return;
-    const why = await whyChangeRejected(object, next, found.snapshot, () => this.#queried(found, write));
+    const why = await objection(found.snapshot, () => this.#queried(found, write));
     if (why === null) return;
     if (found.snapshot.override !== name) throw refusalOf(write, why, found.snapshot);
-    if (!dryRun) await storeStatus(this.#options.client, found.policy, found.policy.status ?? {}, true);
+    if (!write.dryRun) await storeStatus(this.#options.client, found.policy, found.policy.status ?? {}, true);
   }
 }

@@ -3,7 +3,7 @@ import type { Client } from '../../client/client.ts';
 import { STATEFUL_SETS } from '../../client/resources.ts';
 import type { KubeObject, ManagedFieldsEntry } from '../../schema/object.ts';
 import { isStatus } from '../../schema/status.ts';
-import { PARTITION_ANNOTATION, POLICY_ANNOTATION } from '../base/data-policy.ts';
+import { OVERRIDE_ANNOTATION, PARTITION_ANNOTATION, POLICY_ANNOTATION } from '../base/data-policy.ts';
 
 /** The field manager of the policy controller's writes to a StatefulSet. */
 export const PARTITION_MANAGER = 'perdure-data-policy';
@@ -52,8 +52,13 @@ async function patchPartition(
   const { namespace = '', name = '', resourceVersion } = set.metadata;
   const target = { ...STATEFUL_SETS, namespace };
   const options = { fieldManager: PARTITION_MANAGER };
+  const annotations = {
+    [PARTITION_ANNOTATION]: record,
+    [POLICY_ANNOTATION]: policy ?? null,
+    [OVERRIDE_ANNOTATION]: null,
+  };
   const patch = {
-    metadata: { resourceVersion, annotations: { [PARTITION_ANNOTATION]: record, [POLICY_ANNOTATION]: policy ?? null } },
+    metadata: { resourceVersion, annotations },
     ...(partition !== partitionOf(set) && { spec: { updateStrategy: { rollingUpdate: { partition } } } }),
   };
   const written = await client.patch(target, name, 'merge', patch, '', options);

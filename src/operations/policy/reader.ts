@@ -4,14 +4,7 @@ import { NODES, PERSISTENT_VOLUME_CLAIMS, PODS, STATEFUL_SETS } from '../../clie
 import type { KubeObject } from '../../schema/object.ts';
 import { labelSelectorMatcher } from '../../schema/selectors.ts';
 import { isStatus } from '../../schema/status.ts';
-import {
-  DATA_POLICIES,
-  type DataPolicy,
-  OVERRIDE_ANNOTATION,
-  policyFor,
-  policySpec,
-  setsOf,
-} from '../base/data-policy.ts';
+import { DATA_POLICIES, type DataPolicy, policyFor, policySpec, setsOf } from '../base/data-policy.ts';
 import { isOwnedBy } from '../base/facts/owner.ts';
 import { isReady, isTerminating } from '../base/facts/pod-facts.ts';
 import { type SetFacts, setFacts } from '../base/facts/set-facts.ts';
@@ -22,6 +15,7 @@ import { type DataProfile, discoverPartners, profileFor, profilesIn } from '../m
 import { installationLabels } from '../members/partners.ts';
 import { readVerifiedUntil } from './backup-gate.ts';
 import type { Reads } from './cached-reads.ts';
+import { overrideIn } from './override.ts';
 import { gate } from './reasons.ts';
 import { activeSet, allMembers, governedSets } from './sets.ts';
 import type { ObjectSnapshot } from './snapshot.ts';
@@ -53,6 +47,15 @@ export async function readPolicyOf(client: Reads, namespace: string, set: string
   const named = await orNull(client.get<DataPolicy>(target, set));
   if (named !== null && setsOf(named).includes(set)) return named;
   return policyFor(namespace, set, (await orNull(client.list<DataPolicy>(target)))?.items ?? []) ?? null;
+}
+
+/** The claims that a member has from its StatefulSet's templates. */
+export async function claimsOfMember(client: Reads, facts: SetFacts, member: string): Promise<readonly KubeObject[]> {
+  const target = { ...PERSISTENT_VOLUME_CLAIMS, namespace: facts.namespace };
+  const reads = (facts.set.spec.volumeClaimTemplates ?? []).map(({ metadata }) =>
+    orNull(client.get<KubeObject>(target, `${metadata.name}-${member}`)),
+  );
+  return (await Promise.all(reads)).filter((claim) => claim !== null);
 }
 
 /** Reads the inputs of decisions. A decision may disrupt a member, so its client must not be a cache. */
@@ -114,7 +117,7 @@ export class PolicyReader {
     const snapshot: ObjectSnapshot = {
       ...{ policy: policy.metadata.name ?? '', spec, status, facts, partners, profiles, now },
       profile: profile && { ...profile, connection: spec.connection },
-      override: policy.metadata.annotations?.[OVERRIDE_ANNOTATION],
+      override: overrideIn(policy, now),
       ...(spec.requireBackupMs !== undefined && { verifiedUntil: await readVerifiedUntil(client, sets) }),
     };
     return { policy, set: objectOf(facts), pods, snapshot };

@@ -162,6 +162,18 @@ export const gate = reasons({
     'the pod, its StatefulSet or its policy kept changing while the members were queried. Try again',
   ScaleToZeroDeletesVolumes: (_: None) =>
     'scaling to 0 would delete the volumes of all members (persistentVolumeClaimRetentionPolicy.whenScaled is Delete)',
+  ScaleToZeroLosesData: (p: { cause: { reason?: string; message: string } }) =>
+    `scaling to 0 stops every member, and the database may not come back with its data: ${p.cause.message}`,
+  NoPersistentVolume: (_: None) =>
+    'its pods have no persistent volume. Move the data to one, or set rollout.allowDataLoss',
+  DeletionDeletesVolumes: (_: None) =>
+    'deleting it would delete the volumes of its members (persistentVolumeClaimRetentionPolicy.whenDeleted is Delete). To keep them, set that to Retain first',
+  ClaimOfFormerMember: (p: Member & { claim: string }) =>
+    `${p.member} has left the database, and cannot rejoin with the data on claim ${p.claim}. Delete that claim first`,
+  ClaimsNotKept: (p: { error: string }) =>
+    `it may have rows that no log records, and its volumes cannot be kept: ${p.error}. Or set persistentVolumeClaimRetentionPolicy.whenScaled to Retain`,
+  PolicyDeleted: (_: None) =>
+    'the DataPolicy was deleted during a rollout or scale-down, which stays held. Create the policy again, or undo that change',
 });
 
 /** What the policy is doing or waiting for. */

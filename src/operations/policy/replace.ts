@@ -7,9 +7,12 @@ import { formatBarrier } from './format-barrier.ts';
 import { gate } from './reasons.ts';
 import { dataImage, getsNewTemplate, type ObjectSnapshot, type PolicySnapshot } from './snapshot.ts';
 
+const whenScaledIn = (spec: KubeObject['spec']): unknown => spec?.persistentVolumeClaimRetentionPolicy?.whenScaled;
+
 /** Whether an update has a change that `whyChangeRejected` could object to. */
 export const mayBeRejected = ({ spec: before }: KubeObject, { spec: next }: KubeObject): boolean =>
   before?.replicas !== next?.replicas ||
+  (next?.replicas === 0 && whenScaledIn(before) !== whenScaledIn(next)) ||
   !deepEqual(before?.template?.spec?.containers, next?.template?.spec?.containers);
 
 /**
@@ -26,9 +29,9 @@ export async function whyChangeRejected(
   snapshot: ObjectSnapshot,
   query: () => Promise<PolicySnapshot>,
 ): Promise<Reason | null> {
-  const { whenScaled } = next.spec?.persistentVolumeClaimRetentionPolicy ?? {};
   const [had, wanted] = [before, next].map(({ spec }): number => spec?.replicas ?? 1) as [number, number];
-  if (had > 0 && wanted === 0 && whenScaled === 'Delete') return gate.ScaleToZeroDeletesVolumes({});
+  const hasPods = had > 0 || snapshot.facts.condemned.length > 0;
+  if (hasPods && wanted === 0 && whenScaledIn(next.spec) === 'Delete') return gate.ScaleToZeroDeletesVolumes({});
   const [old, image] = [before, next].map((set) => dataImage(set as unknown as StatefulSet, snapshot));
   // A user may raise `replicas` again while the policy is still holding back a scale-down. Do not treat that as a
   // scale-up: the pods still exist, and undoing the scale-down must be possible even while the members do not answer.

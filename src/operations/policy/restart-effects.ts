@@ -11,6 +11,7 @@ import { responds } from '../members/verdicts.ts';
 import { whyUnsteady } from './crash-loop.ts';
 import type { DatabaseClient } from './database-client.ts';
 import { byConfigMaps } from './frozen-config.ts';
+import { byFullDisks } from './full-disks.ts';
 import { byNextPod } from './next-pod.ts';
 import { byNextStart, byReconnection, bySettings, type Queried } from './next-start.ts';
 import { gate } from './reasons.ts';
@@ -73,6 +74,7 @@ export async function effectsOfRestart(
     await bySettings(database, view, name),
     await byConfigMaps(database, snapshot, set, pod),
     await byNextStart(database, view, set, pod, endsWithPod),
+    ...(await byFullDisks(database, view, set, pod)),
     ...(await byReconnection(database, view, name)),
     ...(await byFailoverManager(database, snapshot, name)),
   ];

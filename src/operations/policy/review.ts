@@ -2,6 +2,7 @@ import type { Client } from '../../client/client.ts';
 import { PODS, STATEFUL_SETS } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { isStatus, type Status } from '../../schema/status.ts';
+import { orphans, type Propagation } from '../base/propagation.ts';
 import type { Guard, GuardedWrite, ReviewContext } from './guard.ts';
 import { Refusal } from './refusal.ts';
 
@@ -19,7 +20,7 @@ export interface Review {
     readonly oldObject: KubeObject | null;
     readonly userInfo: { readonly username?: string };
     readonly dryRun?: boolean;
-    readonly options: { readonly gracePeriodSeconds?: number; readonly fieldManager?: string } | null;
+    readonly options: (Propagation & { readonly gracePeriodSeconds?: number; readonly fieldManager?: string }) | null;
   };
 }
 
@@ -38,7 +39,9 @@ async function writeOf(review: Review, client: Client): Promise<GuardedWrite | n
   const dryRun = request.dryRun === true;
   if (isNewWorkload(review)) return object && { user, dryRun, force: false, kind: 'create', object };
   if (resource.resource === 'statefulsets') {
-    if (object === null || oldObject === null) return null;
+    if (oldObject === null) return null;
+    if (object === null)
+      return orphans(options) ? null : { user, dryRun, force: false, kind: 'remove', object: oldObject };
     const common = { user, dryRun, force: false, kind: 'update' } as const;
     if (subResource !== 'scale') return { ...common, object: oldObject, next: object };
     const set = await client.get<KubeObject>({ ...STATEFUL_SETS, namespace }, name);

@@ -17,6 +17,7 @@ import { renewalsAfter } from './certificates/decide.ts';
 import { type Decision, overrideCommand } from './decision.ts';
 import { leadersAfter } from './failovers.ts';
 import { formatBarrier } from './format-barrier.ts';
+import { formerMembersAfter } from './former-members.ts';
 import { healthAfter, healthWithoutQuery, historyAfter } from './health.ts';
 import { membersAfter, withoutStaleMembers } from './members.ts';
 import { withReadiness } from './readiness.ts';
@@ -208,6 +209,7 @@ export function statusAfter(snapshot: PolicySnapshot, decision: Decision): Polic
     members,
     formats = [],
     timeline: ___,
+    formerMembers: ____,
     scaleUp: storedScaleUp,
     analysis: storedAnalysis,
     ...kept
@@ -216,6 +218,7 @@ export function statusAfter(snapshot: PolicySnapshot, decision: Decision): Polic
   const isSameStep = revision === status.revision && (permit === undefined || switchover !== undefined);
   const switchovers = (isSameStep ? handOvers : 0) + (switchover === undefined ? 0 : 1);
   const timeline = withEvents(status, events, now);
+  const formerMembers = formerMembersAfter(snapshot, decision);
   const isNew =
     permit !== undefined &&
     permit.uid !== '' &&
@@ -229,6 +232,7 @@ export function statusAfter(snapshot: PolicySnapshot, decision: Decision): Polic
     ...(scaleUp && { scaleUp }),
     ...(analysis && { analysis }),
     ...(renewals && { renewals }),
+    ...(formerMembers.length > 0 && { formerMembers }),
     ...((decision.afterRolloutDue ?? afterRolloutDue) === true && { afterRolloutDue: true }),
     ...(switchovers === 0 ? {} : { handOvers: switchovers }),
     ...(members === undefined || isStopped(snapshot) ? {} : { members }),

@@ -2,7 +2,7 @@
 import type { Client } from '../../client/client.ts';
 import { CONFIG_MAPS, POD_DISRUPTION_BUDGETS } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
-import { memberStoppedBy } from '../base/facts/operations.ts';
+import { isAtWork, memberStoppedBy } from '../base/facts/operations.ts';
 import { isReady } from '../base/facts/pod-facts.ts';
 import { selects } from '../base/facts/selects.ts';
 import type { Pod } from '../base/observed.ts';
@@ -11,15 +11,28 @@ import type { Reason } from '../base/reason.ts';
 import { gate } from './reasons.ts';
 import type { ObjectSnapshot } from './snapshot.ts';
 
+async function journalsOf(
+  client: Client,
+  operation: 'change' | 'restore',
+  { facts, partners = [] }: ObjectSnapshot,
+): Promise<readonly KubeObject[]> {
+  const reads = [facts, ...partners.map((each) => each.facts)].map(({ namespace, name }) =>
+    client
+      .get<KubeObject>({ ...CONFIG_MAPS, namespace }, `perdure-${operation}-${name}`)
+      .catch(nullIfMissing)
+      .catch(unlessForbidden),
+  );
+  return (await Promise.all(reads)).filter((journal) => journal !== null);
+}
+
 /** Whether a running change is stopping this member. It has made the last checks, and keeps the copy itself. */
-export async function isStoppedByChange(client: Client, member: string, snapshot: ObjectSnapshot): Promise<boolean> {
-  const { facts, partners = [], now } = snapshot;
-  for (const { namespace, name } of [facts, ...partners.map((each) => each.facts)]) {
-    const read = client.get<KubeObject>({ ...CONFIG_MAPS, namespace }, `perdure-change-${name}`);
-    const journal = await read.catch(nullIfMissing).catch(unlessForbidden);
-    if (journal !== null && memberStoppedBy(journal, now) === member) return true;
-  }
-  return false;
+export const isStoppedByChange = async (client: Client, member: string, snapshot: ObjectSnapshot): Promise<boolean> =>
+  (await journalsOf(client, 'change', snapshot)).some((journal) => memberStoppedBy(journal, snapshot.now) === member);
+
+/** Whether a running change or restore has the database's lock. It judges by itself what a stop would lose. */
+export async function isInCustody(client: Client, snapshot: ObjectSnapshot): Promise<boolean> {
+  const journals = await Promise.all([journalsOf(client, 'change', snapshot), journalsOf(client, 'restore', snapshot)]);
+  return journals.flat().some((journal) => isAtWork(journal, snapshot.now));
 }
 
 /** The API server asks the budgets only after admission. A leader must not be paused for an eviction that they refuse. */

@@ -2,16 +2,11 @@ import { deepEqual } from '../../base/json.ts';
 import type { Client } from '../../client/client.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { isStatus } from '../../schema/status.ts';
-import {
-  type ActionStatus,
-  DATA_POLICIES,
-  type DataPolicy,
-  OVERRIDE_ANNOTATION,
-  type PolicyStatus,
-} from '../base/data-policy.ts';
+import { type ActionStatus, DATA_POLICIES, type DataPolicy, type PolicyStatus } from '../base/data-policy.ts';
 import type { Step } from '../databases/driver.ts';
 import { afterStep } from './actions.ts';
 import { type Switchover, switchoverRequested } from './decision.ts';
+import { NO_OVERRIDE } from './override.ts';
 import { progress, type Statement } from './reasons.ts';
 import { withEvents } from './status.ts';
 
@@ -38,7 +33,7 @@ export async function storeStatus(
   const target = { ...DATA_POLICIES, namespace };
   let current = policy;
   if (overrideUsed) {
-    const metadata = { resourceVersion, annotations: { [OVERRIDE_ANNOTATION]: null } };
+    const metadata = { resourceVersion, annotations: NO_OVERRIDE };
     current = await client.patch<DataPolicy>(target, name, 'merge', { metadata });
   }
   if (deepEqual(status, policy.status ?? {})) return;

@@ -1,6 +1,7 @@
 import type { Target } from '../../client/client.ts';
 import { PODS, STATEFUL_SETS } from '../../client/resources.ts';
 import { DATA_POLICIES, OVERRIDE_ANNOTATION } from '../../operations/policy/index.ts';
+import { isOrphaned } from '../../operations/policy/orphaned.ts';
 import type { Dialect } from '../database/dialects.ts';
 import { DATABASE } from '../database/in-world.ts';
 import { machineCrash } from '../faults/machines.ts';
@@ -261,6 +262,14 @@ async function evictBesideLaggard(world: World): Promise<void> {
   if (member !== null) await stopMember.perform(world, { member, how: 'evict' }).catch(() => undefined);
 }
 
+/** A rollout or scale-down stays held after its policy is deleted, until the user lets it continue. */
+async function continueWithoutPolicy(world: World): Promise<void> {
+  const set = setOf(world);
+  if (!set || !isOrphaned(set)) return;
+  const patch = { metadata: { annotations: { [OVERRIDE_ANNOTATION]: DATABASE } } };
+  await world.client.patch({ ...STATEFUL_SETS, namespace: NAMESPACE }, DATABASE, 'merge', patch).catch(() => undefined);
+}
+
 /**
  * Simulates the user's repairs after faults end, so that the cluster can converge:
  * - Lagging members catch up, and the DataPolicy is unpaused.
@@ -280,6 +289,7 @@ export async function repairDatabase(world: World): Promise<void> {
   const none = { metadata: { annotations }, spec: { paused: false, rollout: { allowDowntime } } };
   for (let round = 0; round < MAX_ROUNDS; round++) {
     await client.patch(POLICIES, DATABASE, 'merge', none).catch(() => undefined);
+    await continueWithoutPolicy(world);
     database.heal();
     const { leader, dialect } = database;
     const image: string = setOf(world)?.spec.template.spec.containers[0].image ?? '';

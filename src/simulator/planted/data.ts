@@ -141,7 +141,8 @@ export const DATA_BUGS: readonly PlantedBug[] = [
     id: 'partition-left-behind',
     title: 'a deleted policy leaves its partition behind',
     file: policy('controller'),
-    search: 'if ((await readPolicyOf(client, namespace, name)) === null) await releasePartition(client, set);',
+    search:
+      'if ((await readPolicyOf(client, namespace, name)) === null) await releaseUnlessBusy(client, recorder, set);',
     replace: '',
     breaks: 'D9',
     note: 'needs a policy that is deleted',

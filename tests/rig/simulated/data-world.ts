@@ -5,6 +5,7 @@ import { InformerFactory } from '../../../src/client/informer-factory.ts';
 import { LocalClient } from '../../../src/client/local.ts';
 import { PODS, STATEFUL_SETS } from '../../../src/client/resources.ts';
 import { judgeWith } from '../../../src/cluster/data-guard.ts';
+import { volumeKeeper } from '../../../src/operations/custody/departing-volumes.ts';
 import { type MemberTransport, PROFILES } from '../../../src/operations/members/index.ts';
 import { DATA_POLICIES, DataPolicies, type DataPolicy, Guard } from '../../../src/operations/policy/index.ts';
 import type { KubeObject } from '../../../src/schema/object.ts';
@@ -213,7 +214,13 @@ export class DataWorld {
     return this.settle(this.world.client.patch(POLICIES, 'db', 'merge', { spec }));
   }
 
-  deleteSet = (): Promise<unknown> => this.settle(this.world.client.delete(SETS, 'db'));
+  /** Lets a rollout or scale-down continue after its policy was deleted. */
+  letSetGo(): Promise<unknown> {
+    const metadata = { annotations: { 'perdure.dev/let-go': 'db' } };
+    return this.settle(this.world.client.patch(SETS, 'db', 'merge', { metadata }));
+  }
+
+  deleteSet = (options = {}): Promise<unknown> => this.settle(this.world.client.delete(SETS, 'db', options));
   deletePolicy = (): Promise<unknown> => this.settle(this.world.client.delete(POLICIES, 'db'));
   deletePod = (name: string, options = {}): Promise<unknown> =>
     this.settle(this.world.client.delete(MEMBERS, name, options));
@@ -261,6 +268,9 @@ export class DataWorld {
 
   change = (spec: object): Promise<unknown> => this.settle(this.world.client.patch(SETS, 'db', 'merge', { spec }));
 
+  /** Whether the next controller may rename claims. */
+  keepsVolumes = true;
+
   startController(): void {
     const { client, clock } = this.world;
     const informers = new InformerFactory(client, clock);
@@ -272,6 +282,7 @@ export class DataWorld {
       transport: this.transport,
       events: { recorder: () => ({ event: (_object, _type, reason) => this.events.push(reason) }) },
       prometheus: this.#prometheus,
+      volumeKeeper: this.keepsVolumes ? volumeKeeper({ client, clock }) : undefined,
       onError,
     });
     void this.#controller.start();

@@ -60,11 +60,17 @@ function operationIn({ kind, metadata, data }: KubeObject, now: number): Operati
   };
 }
 
+/** Whether a journal's operation is running. */
+export function isAtWork({ data }: KubeObject, now: number): boolean {
+  const { holder, updatedAt } = (data ?? {}) as Readonly<Record<string, string>>;
+  return isAlive({ holder, updatedAt: Number(updatedAt) }, now);
+}
+
 /** The member that a journal's change is stopping. Undefined if that change is not running. */
-export function memberStoppedBy({ data }: KubeObject, now: number): unknown {
-  const { state = '', holder, updatedAt } = (data ?? {}) as Readonly<Record<string, string>>;
+export function memberStoppedBy(journal: KubeObject, now: number): unknown {
+  const { state = '' } = (journal.data ?? {}) as Readonly<Record<string, string>>;
   const { disruption } = parsedObject<{ readonly disruption?: { readonly member?: unknown } }>(state) ?? {};
-  return isAlive({ holder, updatedAt: Number(updatedAt) }, now) ? disruption?.member : undefined;
+  return isAtWork(journal, now) ? disruption?.member : undefined;
 }
 
 /** An unfinished rotation is left out while a change, which may be that rotation, has the workload's lock. */

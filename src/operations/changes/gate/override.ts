@@ -5,6 +5,7 @@ import { DATA_POLICIES, OVERRIDE_ANNOTATION } from '../../base/data-policy.ts';
 import { nullIfMissing } from '../../base/reads.ts';
 import { deleteObject } from '../../custody/effects.ts';
 import { underLock } from '../../custody/permits.ts';
+import { NO_OVERRIDE } from '../../policy/override.ts';
 import type { Run } from '../change.ts';
 import type { View } from './view.ts';
 import { hasPolicy, look, memberIn } from './view.ts';
@@ -15,7 +16,7 @@ const annotatePolicy = (
   member: string | null,
 ): Promise<unknown> =>
   context.client.patch({ ...DATA_POLICIES, namespace }, policy, 'merge', {
-    metadata: { annotations: { [OVERRIDE_ANNOTATION]: member } },
+    metadata: { annotations: { ...NO_OVERRIDE, [OVERRIDE_ANNOTATION]: member } },
   });
 
 /** Removes an unused override, which would otherwise let the member's next pod bypass the gates. */

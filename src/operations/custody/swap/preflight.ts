@@ -103,8 +103,8 @@ export async function checkSwappable(
   const refuse = (reason: string): never => {
     throw new OperationError(`${reason}. Nothing was changed`);
   };
-  const mayDelete = (object: KubeObject): Promise<unknown> =>
-    tryDeleting(context, addressOf(object, namespace), nameOf(object)).catch(
+  const mayDelete = (object: KubeObject, propagation?: 'Orphan'): Promise<unknown> =>
+    tryDeleting(context, addressOf(object, namespace), nameOf(object), propagation).catch(
       failedTo(context, `nothing was changed, because ${object.kind} ${nameOf(object)} cannot be recreated`),
     );
   for (const claim of claims.filter((each) => names.includes(nameOf(each)))) {
@@ -122,5 +122,6 @@ export async function checkSwappable(
   const [finalizer] = workload.metadata.finalizers ?? [];
   if (finalizer !== undefined)
     refuse(`${referenceTo(typed(workload))} has to be recreated, and has the finalizer ${finalizer}`);
-  await mayDelete(workload);
+  // Its claims are disowned before it is deleted.
+  await mayDelete(workload, 'Orphan');
 }

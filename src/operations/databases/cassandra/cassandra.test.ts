@@ -52,6 +52,17 @@ describe("Cassandra's verdicts", () => {
     expect(codes(state, 'mayStop')).toEqual([NOT_NORMAL, undefined, NOT_NORMAL]);
   });
 
+  it.each([
+    [{ datacenter: 'dc1', replicas: 1 }, 'CassandraLowFactor'],
+    [{ datacenter: null, replicas: 2 }, 'CassandraLowFactor'],
+    [{ datacenter: 'dc1', replicas: 3 }, undefined],
+    [{ datacenter: 'dc2', replicas: 1 }, undefined],
+  ])('judges a restart with a keyspace of %j', (keyspace, reason) => {
+    const state = cluster([], { keyspaces: [...DESCRIPTION.keyspaces, { name: 'shop', ...keyspace }] });
+    const { mayStop, healthy } = reportOf(state.members[0], state);
+    expect([mayStop.why?.reason, mayStop.downtimeOnly, healthy.value]).toEqual([reason, reason && true, true]);
+  });
+
   it('does not stop the one node that connects two others', () => {
     const state = cluster([{ ring: seeing(B, 'DN') }]);
     expect(codes(state, 'healthy')).toEqual([undefined, undefined, undefined]);

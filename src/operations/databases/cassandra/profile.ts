@@ -33,6 +33,7 @@ export const cassandra: DataProfile = {
   verdicts: true,
   observe: [],
   driver: { observe, actions: { drain, cancelDrain, afterRollout } },
+  leavesForGood: true,
   scaleUp,
   clusterBackup: cassandraBackup,
   timeoutSeconds: 40,

@@ -17,6 +17,8 @@ export const CASSANDRA_REASONS = reasons({
     `${p.member} must run to be decommissioned; start it, or run nodetool removenode on another node`,
   CassandraTooFewNodes: (p: { keyspace: string; replicas: number; nodes: number }) =>
     `keyspace ${p.keyspace} has replication factor ${p.replicas}, and only ${counted(p.nodes, 'node')} would remain; lower the factor or scale back up`,
+  CassandraLowFactor: (p: { keyspace: string; replicas: number }) =>
+    `keyspace ${p.keyspace} has replication factor ${p.replicas}, so QUORUM requests fail without this node; raise the factor to 3, and run a repair`,
   CassandraTooFewRacks: (p: { keyspace: string; rack: string }) =>
     `it is the last node of rack ${p.rack}, and keyspace ${p.keyspace} would keep two replicas in one rack; shrink another rack`,
   CassandraNoSpace: (p: { node: string; needed: number; free: number }) =>

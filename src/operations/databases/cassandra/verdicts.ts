@@ -1,4 +1,4 @@
-import { unless } from '../../base/member-facts.ts';
+import { type DatabaseVerdict, unless } from '../../base/member-facts.ts';
 import type { Reason } from '../../base/reason.ts';
 import type { Report } from '../driver.ts';
 import type { Description, Endpoint, Node } from './answers.ts';
@@ -137,9 +137,27 @@ export function ownReport(member: Member): Report {
   };
 }
 
+const SYSTEM_KEYSPACES = ['system_auth', 'system_distributed', 'system_traces'];
+
+/** With fewer than three replicas, a quorum needs all of them. A ring of one node has no availability to protect. */
+function whyQuorumsFail(member: Member, { keyspaces }: Cluster): Reason | null {
+  const own = entryOf(member, member);
+  if (own === undefined || member.ring.length === 1) return null;
+  const low = keyspaces
+    .filter(({ name, datacenter }) => !SYSTEM_KEYSPACES.includes(name) && [null, own.datacenter].includes(datacenter))
+    .find(({ replicas }) => replicas === 1 || replicas === 2);
+  return low === undefined ? null : WHY.CassandraLowFactor({ keyspace: low.name, replicas: low.replicas });
+}
+
+function mayStop(member: Member, cluster: Cluster): DatabaseVerdict {
+  const needed = whyOthersNeed(member, cluster);
+  const downtime = needed === null ? whyQuorumsFail(member, cluster) : null;
+  return downtime === null ? unless(needed) : { ...unless(downtime), downtimeOnly: true };
+}
+
 export const reportOf = (member: Member, cluster: Cluster): Report => ({
   ...ownReport(member),
   healthy: unless(whyUnhealthy(member, cluster)),
-  mayStop: unless(whyOthersNeed(member, cluster)),
+  mayStop: mayStop(member, cluster),
   mayLeave: unless(whyItOwnsTokens(member, cluster)),
 });

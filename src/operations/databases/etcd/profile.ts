@@ -20,6 +20,7 @@ export const etcdSecure: DataProfile = {
   discover,
   observe: [],
   driver: secureDriver,
+  leavesForGood: true,
   scaleUp: scaleUpBy(BY_ETCDCTL),
   timeoutSeconds: 20,
   backup: etcdBackup,
@@ -94,6 +95,7 @@ export const etcd: DataProfile = {
   ],
   handOver: { http: { port: 2379, path: 'v3/maintenance/transfer-leadership', post: { targetID: '{id}' } } },
   leave: { http: { port: 2379, path: 'v3/cluster/member/remove', post: { ID: '{id}' } } },
+  leavesForGood: true,
   scaleUp: scaleUpBy(OVER_HTTP),
   backup: etcdBackup,
 };

@@ -43,6 +43,7 @@ export const mariadbGalera: DataProfile = {
   unit: 'transactions',
   votes: true,
   verdicts: true,
+  hasUnloggedWrites: true,
   reports: ['identity', 'writes'],
   observe: [],
   // This matches only Galera settings on the command line. If the settings are in a configuration file, the `mariadb`

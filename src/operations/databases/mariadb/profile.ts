@@ -6,6 +6,7 @@ import type { DataProfile } from '../profile.ts';
 
 export const mariadb: DataProfile = {
   name: 'mariadb',
+  hasUnloggedWrites: true,
   images: ['mariadb'],
   unit: 'transactions',
   votes: false,

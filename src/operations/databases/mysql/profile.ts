@@ -11,6 +11,7 @@ const COMMON = {
   images: ['mysql', 'mysql-server', 'percona', 'percona-server'],
   unit: 'transactions',
   observe: [],
+  hasUnloggedWrites: true as const,
   backup: dumpBackup('mysql'),
   physicalBackup: physicalBackup('mysql'),
 };

@@ -165,6 +165,7 @@ export const rabbitmq: DataProfile = {
   unit: 'entries',
   votes: true,
   verdicts: true,
+  leavesForGood: true,
   reports: ['identity', 'writes', 'soleCopies'],
   observe: [],
   driver: {

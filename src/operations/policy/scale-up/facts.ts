@@ -1,14 +1,12 @@
 // Reads what a scale-up must know about members that are new or away: the age of their claims, and their membership.
 import { parseTime } from '../../../base/time.ts';
-import { PERSISTENT_VOLUME_CLAIMS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import type { SetFacts } from '../../base/facts/set-facts.ts';
 import type { Pod } from '../../base/observed.ts';
-import { nullIfMissing } from '../../base/reads.ts';
 import { shortened } from '../../base/text.ts';
 import type { Reads } from '../cached-reads.ts';
 import type { DatabaseClient } from '../database-client.ts';
-import type { PolicyTarget } from '../reader.ts';
+import { claimsOfMember, type PolicyTarget } from '../reader.ts';
 import { focusOn, governedSets } from '../sets.ts';
 import type { PolicySnapshot } from '../snapshot.ts';
 import {
@@ -44,14 +42,7 @@ export function ageOf(claims: readonly KubeObject[], pod: Pod | null, { set }: P
 
 async function readAge(client: Reads, member: string, snapshot: PolicySnapshot): Promise<Age> {
   const { facts } = focusOn(member, snapshot);
-  const target = { ...PERSISTENT_VOLUME_CLAIMS, namespace: facts.namespace };
-  const claims = await Promise.all(
-    (facts.set.spec.volumeClaimTemplates ?? []).map(({ metadata }) =>
-      client.get<KubeObject>(target, `${metadata.name}-${member}`).catch(nullIfMissing),
-    ),
-  );
-  const found = claims.filter((claim) => claim !== null);
-  return ageOf(found, memberNamed(member, snapshot)?.pod ?? null, facts);
+  return ageOf(await claimsOfMember(client, facts, member), memberNamed(member, snapshot)?.pod ?? null, facts);
 }
 
 /** Finds the claims that scale-downs left before the policy opted in. The operator may get claims, but not list them. */

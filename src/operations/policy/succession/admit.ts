@@ -8,13 +8,14 @@ import { PERSISTENT_VOLUME_CLAIMS, PODS, SERVICES, STATEFUL_SETS } from '../../.
 import type { KubeObject, ResourceId } from '../../../schema/object.ts';
 import { isStatus } from '../../../schema/status.ts';
 import type { DataLocation, DataPolicy, PolicyStatus } from '../../base/data-policy.ts';
-import { DATA_POLICIES, OVERRIDE_ANNOTATION, protectedLocations, setsOf } from '../../base/data-policy.ts';
+import { DATA_POLICIES, protectedLocations, setsOf } from '../../base/data-policy.ts';
 import { setNameOf } from '../../base/facts/owner.ts';
 import { claimNames } from '../../base/facts/pod-facts.ts';
 import { selects } from '../../base/facts/selects.ts';
 import { nullIfMissing } from '../../base/reads.ts';
 import type { Reason } from '../../base/reason.ts';
 import { overrideCommand } from '../decision.ts';
+import { overrideIn } from '../override.ts';
 import { about, progress } from '../reasons.ts';
 import { Refusal } from '../refusal.ts';
 import { withEvents } from '../status.ts';
@@ -116,7 +117,7 @@ export async function admitWorkload(client: Client, clock: Clock, creation: Crea
   if (dryRun && generateName) return;
   for (let attempt = 1; ; attempt++) {
     const objections = await objectionsTo(client, object);
-    const overridden = objections.find(({ policy }) => policy.metadata.annotations?.[OVERRIDE_ANNOTATION] === name);
+    const overridden = objections.find(({ policy }) => overrideIn(policy, clock.now()) === name);
     const objection = overridden ?? objections[0];
     if (objection === undefined) return;
     const { name: policy = '' } = objection.policy.metadata;

@@ -25,7 +25,7 @@ function unusedOverride({ metadata: { namespace = '', name = '', annotations } }
       (p) =>
         `its DataPolicy has an unused override for ${p.subject}, whose next update, eviction or removal skips every check`,
     ),
-    rule: { ...RULE, text: 'An override stays until it is used, even by a scale-down that deletes claims.' },
+    rule: { ...RULE, text: 'An override stays until it is used, or for 15 minutes.' },
     ways: [fix('withdraw it', kubectl(namespace, 'annotate', 'datapolicy', name, `${OVERRIDE_ANNOTATION}-`))],
   };
 }

@@ -1,3 +1,4 @@
+import type { KubeObject } from '../../../schema/object.ts';
 import { cause, type Found } from '../../base/cause.ts';
 import { kubectl } from '../../base/commands.ts';
 import { type DataPolicy, IDLE_PARTITION, policySpec } from '../../base/data-policy.ts';
@@ -10,6 +11,8 @@ import { type Fix, fix, risk } from '../../base/finding.ts';
 import { reason } from '../../base/reason.ts';
 import { ageText, listed } from '../../base/text.ts';
 import type { World } from '../../base/world.ts';
+import { continueCommand, isOrphaned } from '../../policy/orphaned.ts';
+import { gate } from '../../policy/reasons.ts';
 
 /**
  * How long to wait before reporting that no operator is acting. A running operator reacts within seconds, and a standby
@@ -63,6 +66,22 @@ function withoutPolicy({ namespace, name }: SetFacts, update: Update): Found {
         kubectl(namespace, 'patch', 'sts', name, '-p', patch),
         risk('members restart without a check of replication'),
       ),
+    ],
+  };
+}
+
+function orphaned({ set, namespace, name }: SetFacts): Found {
+  const override = continueCommand(set as unknown as KubeObject);
+  return {
+    severity: 'blocks',
+    says: gate.PolicyDeleted({}),
+    rule: {
+      text: 'Deleting a DataPolicy releases its StatefulSet only once no rollout or scale-down is in progress.',
+      source: 'docs/reference/data-policies.md',
+    },
+    ways: [
+      fix('look at what has changed', kubectl(namespace, 'rollout', 'history', `sts/${name}`)),
+      fix('continue without a policy', override, risk('members restart or leave without a check of replication')),
     ],
   };
 }
@@ -129,6 +148,7 @@ export const noOperator = cause({
     const update = heldUpdate(facts, world);
     const policy = policyOf(set, world);
     if (policy !== undefined) return withPolicy(policy, facts, update, world);
+    if (isOrphaned(set as unknown as KubeObject)) return orphaned(facts);
     return update !== null && facts.partition === IDLE_PARTITION ? withoutPolicy(facts, update) : null;
   },
 });

@@ -1,6 +1,6 @@
 import { cause } from '../../base/cause.ts';
 import { kubectl } from '../../base/commands.ts';
-import { IDLE_PARTITION } from '../../base/data-policy.ts';
+import { DELETED_POLICY, IDLE_PARTITION, POLICY_ANNOTATION } from '../../base/data-policy.ts';
 import { policyOf } from '../../base/facts/policy.ts';
 import { belowPartition, revisionRef, revisionText } from '../../base/facts/rollout.ts';
 import { setFacts } from '../../base/facts/set-facts.ts';
@@ -13,7 +13,8 @@ export const partitionHolds = cause({
   id: 'partition-holds',
   kind: 'StatefulSet',
   applies(set, world) {
-    if (policyOf(set, world) !== undefined) return null;
+    if (policyOf(set, world) !== undefined || set.metadata.annotations?.[POLICY_ANNOTATION] === DELETED_POLICY)
+      return null;
     const facts = setFacts(set, world);
     const { partition, updateRevision, namespace, name } = facts;
     if (partition === 0 || partition === IDLE_PARTITION || facts.onDelete || updateRevision === '') return null;

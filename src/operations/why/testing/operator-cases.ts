@@ -1,3 +1,4 @@
+import { DELETED_POLICY, POLICY_ANNOTATION } from '../../base/data-policy.ts';
 import type { Lease, Observed } from '../../base/observed.ts';
 import { ago, changed, healthy, NEW, pod, revision, set } from '../../base/testing/objects.ts';
 import { at, type Case } from './cases.ts';
@@ -134,5 +135,24 @@ export const OPERATOR_CASES: readonly Case[] = [
     says: 'the update of web-0, web-1 and web-2 to revision 2 (web-new) waits at partition 1000000, which the operator sets for a DataPolicy; that policy was deleted, or you may not read it',
     never: 'partition-holds',
     ways: [['"partition":0', 'risk: members restart without a check of replication']],
+  },
+  {
+    name: 'a rollout whose policy was deleted',
+    subject,
+    world: changed(updatedAgo(300), {
+      statefulSets: [
+        set({
+          metadata: { annotations: { [POLICY_ANNOTATION]: DELETED_POLICY } },
+          spec,
+          status: { updateRevision: NEW },
+        }),
+      ],
+    }),
+    path: ['no-operator'],
+    state: 'blocked',
+    reason: 'PolicyDeleted',
+    says: 'the DataPolicy was deleted during a rollout or scale-down, which stays held. Create the policy again, or undo that change',
+    never: 'partition-holds',
+    ways: [['let-go=web', 'risk: members restart or leave without a check of replication']],
   },
 ];
