@@ -253,7 +253,7 @@ export class DataWorld {
     });
     const informers = new InformerFactory(client, clock);
     const guard = new Guard({ client, informers, clock, transport: this.transport });
-    void informers.informer(DATA_POLICIES).start();
+    for (const resource of [DATA_POLICIES, STATEFUL_SETS]) void informers.informer(resource).start();
     server.judgeBy(judgeWith(guard));
   }
 
