@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import { PODS, SECRETS, STATEFUL_SETS } from '../../src/client/resources.ts';
 import { contextOf } from '../../src/operations/base/context.ts';
-import { OPERATOR_CRDS } from '../../src/operations/crds/index.ts';
+import { BACKUP_SCHEDULE_CRD } from '../../src/operations/crds/backup-schedule.ts';
 import { BACKUP_CRD, RESTORE_CRD } from '../../src/operations/crds/records.ts';
 import { Journal } from '../../src/operations/custody/journal.ts';
 import { check, Monitor, type OperationContext } from '../../src/operations/index.ts';
@@ -271,11 +271,10 @@ it("addresses a schedule's backup by its claim, and shows a test that fails afte
     spec,
     status,
   });
-  await db.apply([BACKUP_CRD, RESTORE_CRD, OPERATOR_CRDS.find(({ spec }) => spec.names.kind === 'BackupSchedule')]);
+  await db.apply([BACKUP_CRD, RESTORE_CRD, BACKUP_SCHEDULE_CRD]);
   await db.pass(5000);
   await db.apply([
     ours('BackupSchedule', {
-      statefulSet: 'db',
       store: '/backups',
       storeClaim: 'store',
       serviceAccountName: 'db',

@@ -10,6 +10,7 @@ import { ManualClock } from '../../client/testing/manual-clock.ts';
 import { startCluster, type TestCluster } from '../../testing/index.ts';
 import { withoutOverrideHint } from '../base/data-policy.ts';
 import { DATA_POLICIES, type DataPolicy, IDLE_PARTITION, OVERRIDE_ANNOTATION } from '../policy/index.ts';
+import { isOrphaned } from '../policy/orphaned.ts';
 import { refusalReason } from '../policy/refusal.ts';
 import { traitsOf } from '../policy/succession/traits.ts';
 import { MUTATING, VALIDATING, WEBHOOK } from './configuration.ts';
@@ -95,6 +96,14 @@ it('works on another cluster with the rights of its manifest', async () => {
   await cluster.waitFor(SETS, NAME, ({ status }) => status?.readyReplicas === 2, 60_000);
   await cluster.waitFor(SETS, NAME, ({ status }) => status?.readyReplicas === 3, 60_000);
 
+  const retain = (whenDeleted: string) =>
+    cluster.client.patch(SETS, NAME, 'merge', { spec: { persistentVolumeClaimRetentionPolicy: { whenDeleted } } });
+  await retain('Delete');
+  const refusedDeletion = await cluster.client.delete(SETS, NAME).catch(refusalReason);
+  expect(refusedDeletion).toMatchObject({ reason: 'DeletionDeletesVolumes' });
+  await cluster.client.delete(SETS, NAME, { dryRun: true, propagationPolicy: 'Orphan' });
+  await retain('Retain');
+
   const image = [
     { op: 'replace', path: '/spec/template/spec/containers/0/image', value: 'example/ledger-store:2.9.0' },
     { op: 'replace', path: '/spec/updateStrategy/rollingUpdate/partition', value: 0 },
@@ -167,6 +176,7 @@ it('works on another cluster with the rights of its manifest', async () => {
   );
   await expect(deploy(location.image)).rejects.toThrow('failed calling webhook "protected.workloads.perdure.dev"');
   await deploy(location.image, 'perdure');
+  await cluster.client.delete(SETS, NAME, dryRun);
   await deploy('example/postgres-exporter:1');
   await cluster.client.delete(pods, 'other-0', { ...dryRun, gracePeriodSeconds: 0 });
   await cluster.client.patch(SETS, 'other', 'merge', { spec: { replicas: 1 } }, 'scale', dryRun);
@@ -176,6 +186,8 @@ it('works on another cluster with the rights of its manifest', async () => {
   const restarted = runOperator({
     ...{ client, signal: again.signal, namespace: 'perdure', webhookPort: port },
   });
+  await cluster.waitFor(SETS, NAME, isOrphaned, 60_000);
+  await cluster.client.patch(SETS, NAME, 'merge', { metadata: { annotations: { [OVERRIDE_ANNOTATION]: NAME } } });
   await partition(0);
   await cluster.waitFor(VALIDATING, WEBHOOK, ({ webhooks }) => webhooks.length === 2, 60_000);
   again.abort();

@@ -8,6 +8,7 @@ import { OperationError } from '../base/context.ts';
 import { amendSizes } from '../growth/amend.ts';
 import type { ReviewContext } from '../policy/guard.ts';
 import { answerMutatingReview, DATA_POLICIES, type Review } from '../policy/index.ts';
+import { isScaleDownHeld } from '../policy/orphaned.ts';
 import { readPolicyOf } from '../policy/reader.ts';
 import { isNewWorkload } from '../policy/review.ts';
 import { CallerTokens } from './caller-token.ts';
@@ -61,7 +62,8 @@ async function reviewOf(request: IncomingMessage): Promise<Review> {
  * pod's name comes from `oldObject` if possible, because a DeleteCollection request has no name.
  */
 function setOf({ request: { resource, name, oldObject } }: Review): string {
-  return resource.resource === 'pods' ? (oldObject?.metadata.name ?? name).replace(/-\d+$/, '') : name;
+  const own = oldObject?.metadata.name ?? name;
+  return resource.resource === 'pods' ? own.replace(/-\d+$/, '') : own;
 }
 
 const replyTo = ({ apiVersion, kind, request }: Review, status?: Status): object => ({
@@ -100,7 +102,8 @@ function validated(review: Review, url: string, callers: CallerTokens, options: 
     const onQuery = (ms: number): void => {
       queryMs += ms;
     };
-    const reply = policy === null ? replyTo(review) : await options.validate(review, { policy, onQuery });
+    const isGuarded = policy !== null || (await isScaleDownHeld(options.client, namespace, set));
+    const reply = isGuarded ? await options.validate(review, { ...(policy && { policy }), onQuery }) : replyTo(review);
     options.onReviewed?.(options.clock.monotonic() - startedAt - queryMs);
     return reply;
   };

@@ -3,6 +3,8 @@
 
 import type { Client } from '../../client/client.ts';
 import type { EventRecorder } from '../../client/events.ts';
+import { STATEFUL_SETS } from '../../client/resources.ts';
+import { nullIfMissing } from '../base/reads.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { kubectl } from '../base/commands.ts';
 import { DELETED_POLICY, OVERRIDE_ANNOTATION, POLICY_ANNOTATION, withOverrideHint } from '../base/data-policy.ts';
@@ -28,6 +30,11 @@ const isShrinking = ({ spec, status }: KubeObject): boolean => status?.replicas 
 
 /** Whether the guard must review a StatefulSet's pods even if it has no policy. */
 export const mayHoldRemovals = (set: KubeObject): boolean => staysHeld(set) && isShrinking(set);
+
+export async function isScaleDownHeld(client: Client, namespace: string, name: string): Promise<boolean> {
+  const set = await client.get<KubeObject>({ ...STATEFUL_SETS, namespace }, name).catch(nullIfMissing);
+  return set !== null && mayHoldRemovals(set);
+}
 
 function isBusy(set: KubeObject): boolean {
   const { replicas = 0, updatedReplicas = 0 } = set.status ?? {};

@@ -5,6 +5,7 @@ import { NO_EVENTS } from '../../client/events.ts';
 import type { PodExec } from '../../client/exec.ts';
 import { InformerFactory } from '../../client/informer-factory.ts';
 import { LocalClient } from '../../client/local.ts';
+import { STATEFUL_SETS } from '../../client/resources.ts';
 import { judgeWith } from '../../cluster/data-guard.ts';
 import { claimKeeper } from '../../operations/custody/left-claims.ts';
 import type { MemberTransport } from '../../operations/members/index.ts';
@@ -121,10 +122,9 @@ export function guardData(
     clock,
     transport: memberTransport(program, members, world, () => false),
   });
-  const loaded = informers
-    .informer(DATA_POLICIES)
-    .start()
-    .then(() => guard);
+  const loaded = Promise.all([DATA_POLICIES, STATEFUL_SETS].map((each) => informers.informer(each).start())).then(
+    () => guard,
+  );
   const judge = judgeWith(loaded);
   server.judgeBy(isWebhook ? asWebhook(judge, world) : judge);
 }

@@ -1,7 +1,7 @@
 import { quantityMilli } from '../../../base/quantity.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 
-export const POD_RESOURCE = /^(?:(?:count\/)?pods|(?:requests\.|limits\.)?(?:cpu|memory))$/;
+const POD_RESOURCE = /^(?:(?:count\/)?pods|(?:requests\.|limits\.)?(?:cpu|memory))$/;
 
 /**
  * Why a quota would reject the replacement of any pod, as after it was lowered below its use. A quota with scopes may
