@@ -224,6 +224,7 @@ webhooks:
       - { apiGroups: [""], apiVersions: [v1], resources: [pods], operations: [DELETE], scope: Namespaced }
       - { apiGroups: [""], apiVersions: [v1], resources: [pods/eviction], operations: [CREATE], scope: Namespaced }
       - { apiGroups: [apps], apiVersions: [v1], resources: [statefulsets, statefulsets/scale], operations: [UPDATE], scope: Namespaced }
+      - { apiGroups: [apps], apiVersions: [v1], resources: [statefulsets], operations: [DELETE], scope: Namespaced }
     matchConditions:
       - name: in-a-served-namespace
         expression: request.name == 'perdure-operator-probe-0' || authorizer.serviceAccount('perdure', 'perdure-operator').group('apps').resource('statefulsets').namespace(request.namespace).check('patch').allowed()
@@ -232,7 +233,13 @@ webhooks:
       - name: named-like-a-member
         expression: request.operation != 'CREATE' || request.name.matches('-[0-9]+$')
       - name: of-a-set
-        expression: request.operation != 'DELETE' || (has(oldObject.metadata.ownerReferences) && oldObject.metadata.ownerReferences.exists(o, o.kind == 'StatefulSet'))
+        expression: request.operation != 'DELETE' || request.resource.resource != 'pods' || (has(oldObject.metadata.ownerReferences) && oldObject.metadata.ownerReferences.exists(o, o.kind == 'StatefulSet'))
+      # A StatefulSet owns its claims until its controller has seen a change to Retain.
+      - name: may-delete-claims
+        expression: >-
+          request.operation != 'DELETE' || request.resource.resource != 'statefulsets'
+          || oldObject.spec.?persistentVolumeClaimRetentionPolicy.?whenDeleted.orValue('') == 'Delete'
+          || oldObject.status.?observedGeneration.orValue(0) != oldObject.metadata.generation
       # Kubernetes tries only once to delete the pods of a lost node.
       - name: not-from-a-lost-node
         expression: >-

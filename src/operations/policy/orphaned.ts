@@ -4,12 +4,12 @@
 import type { Client } from '../../client/client.ts';
 import type { EventRecorder } from '../../client/events.ts';
 import { STATEFUL_SETS } from '../../client/resources.ts';
-import { nullIfMissing } from '../base/reads.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { kubectl } from '../base/commands.ts';
 import { DELETED_POLICY, OVERRIDE_ANNOTATION, POLICY_ANNOTATION, withOverrideHint } from '../base/data-policy.ts';
 import { ordinalIn } from '../base/facts/owner.ts';
 import type { StatefulSet } from '../base/observed.ts';
+import { nullIfMissing } from '../base/reads.ts';
 import { isPartitionManaged, partitionOf, releasePartition, writePartition } from './partition.ts';
 import { gate } from './reasons.ts';
 
