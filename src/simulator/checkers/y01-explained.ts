@@ -1,4 +1,5 @@
 import { policyFor } from '../../operations/base/data-policy.ts';
+import { isOrphaned } from '../../operations/policy/orphaned.ts';
 import { type Chain, explain, summary } from '../../operations/why/index.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { observedIn } from '../what-if/observed.ts';
@@ -24,7 +25,7 @@ function differences(context: CheckerContext, set: KubeObject): readonly string[
   const { namespace = '', name = '' } = set.metadata;
   const policy = policyFor(namespace, name, [...context.history.all('perdure.dev/datapolicies').values()]);
   const found = shortcomings(context, set);
-  if (policy === undefined) return found;
+  if (policy === undefined) return isOrphaned(set) ? [...found, 'its DataPolicy was deleted midway'] : found;
   // A paused DataPolicy finishes its current step before its phase becomes Paused. Until then, the set counts as
   // unsettled.
   const { phase = 'Settled' } = policy.status ?? {};

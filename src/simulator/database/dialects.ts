@@ -55,6 +55,8 @@ const PATRONI: Dialect = {
       return database.handOver(leader, candidate);
     }
     if (path === 'config') return {};
+    // The simulated database has no unlogged tables.
+    if (path === EXEC && String(post).includes('relpersistence')) return '';
     if (path === EXEC) return JSON.stringify({ databases: [], slots: [] });
     if (path !== 'patroni') throw unknown(path);
     const { role, term, position, version } = database.facts(member);

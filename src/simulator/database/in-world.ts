@@ -99,7 +99,7 @@ function memberTransport(
       await sleep(clock, random.int(1, 20));
       return isCut() ? silence() : answer;
     },
-    exec: async (pod) => String(await transport.http(pod, 0, EXEC)),
+    exec: async (pod, _container, command) => String(await transport.http(pod, 0, EXEC, command)),
   };
   return transport;
 }
