@@ -113,6 +113,8 @@ export const PERDURE_KEYS: readonly PerdureKey[] = [
     ['change', 'Pod, as a finalizer', '', 'Keeps a member stopped while its volumes are exchanged.', 'changes.md#interruptions'],
     ['reclaim-policy', 'PersistentVolume', 'a reclaim policy', 'The policy that the volume gets back after a swap.', 'restore-in-place.md#if-it-fails'],
     ['managed-fields', 'manifests in a backup', 'JSON', "The object's `managedFields` at the source.", 'reference/backups.md#steps-of-a-restore'],
+    ['omitted-secrets', 'manifests in a backup', 'JSON', 'The names and keys of the Secrets whose values the backup does not have.', 'reference/restore.md#passwords'],
+    ['secret-outline', 'a Secret in `perdure.dev/omitted-secrets`', 'JSON', 'Its keys.', 'reference/restore.md#passwords'],
     ['claim-metadata', 'StatefulSet in a backup', 'JSON', "The labels and annotations that its members' claims had beyond their templates.", 'reference/backups.md#steps-of-a-restore'],
     ['backup-schedules', 'manifests in a backup', 'JSON', "The names and settings of the workload's BackupSchedules.", 'lost-cluster.md#recover'],
     ['never-ready', 'Pod, as a readiness gate', 'never set', 'Keeps a helper pod out of Services and disruption budgets.', 'reference/backups.md#helper-pods'],

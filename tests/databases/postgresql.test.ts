@@ -148,7 +148,9 @@ describe.skipIf(kubectl === undefined || !hasPostgres)('PostgreSQL with its log'
     const reaches = "select current_setting('archive_mode'), subenabled from pg_subscription";
     expect([await sql(reaches), await sql(reaches, all)]).toEqual(['on|t', 'off|f']);
     expect(await sql('show cron.launch_active_jobs', all)).toBe('0');
-    await expect(restore(kube, `${store}/db`, '--in-place')).rejects.toThrow('--accept replication-progress');
+    await expect(restore(kube, `${store}/db`, '--in-place', '--dry-run')).rejects.toThrow(
+      '--accept replication-progress',
+    );
     expect(warnings.join()).toMatch(/archive_mode is off.*subscription orders is disabled/);
     await expect(backUp(all, 'sts/db', store, '--log')).rejects.toThrow('has no base backup of this set');
   });
@@ -247,11 +249,14 @@ describe.skipIf(kubectl === undefined || !hasPostgres)('PostgreSQL with its log'
       EXCUSES,
     );
     await kube.ok(['rollout', 'status', 'sts/postgres']);
-    await backUp(kube, 'sts/postgres', store, '--with-secrets');
+    await backUp(kube, 'sts/postgres', store);
     await psqlIn(kube, 'postgres-0', 'create table later as select 7 n');
     await backUp(kube, 'sts/postgres', store, '--log');
     const copy = within('copy');
+    // The backup has no Secrets, so both passwords are new.
     await restore(copy, `${store}/postgres`);
+    const [own, original] = await Promise.all([copy, kube].map((each) => each.json(['get', 'secret', 'postgres'])));
+    for (const key of ['password', 'replication-password']) expect(own.data[key]).not.toBe(original.data[key]);
     await copy.ok(['rollout', 'status', 'sts/postgres']);
     await psqlIn(copy, 'postgres-0', 'insert into later values (8)');
     await until('the last replica has both', async () => (await psqlIn(copy, 'postgres-2', 'table later')) === '7\n8');

@@ -99,6 +99,9 @@ const recovery = (action: 'promote' | 'shutdown'): readonly string[] =>
     '{settings}',
   );
 
+/** Stands for the role that replicas log in as, if only a script names it. */
+const REPLICATION_ROLE = '(replication)';
+
 const login = (password: string, user: string, defaultUser: string) => ({
   passwords: [password],
   users: [user],
@@ -134,7 +137,12 @@ export const postgresqlBackup: BackupProfile = {
   load: onFiles([load]),
   recover: recovery('promote'),
   archivesItself: ({ archive_mode: mode = 'off' }) => mode !== 'off',
-  adoptPassword: onFiles([programs, CONVENTIONS, singleUser, adoptPassword], '', '', '{settings}'),
+  adoptPassword: onFiles(
+    [programs, CONVENTIONS, singleUser, assign('REPLICATION_ROLE', REPLICATION_ROLE), adoptPassword],
+    '',
+    '',
+    '{settings}',
+  ),
   accounts: [
     login('PATRONI_SUPERUSER_PASSWORD', 'PATRONI_SUPERUSER_USERNAME', 'postgres'),
     login('PATRONI_REPLICATION_PASSWORD', 'PATRONI_REPLICATION_USERNAME', 'replicator'),
@@ -144,6 +152,7 @@ export const postgresqlBackup: BackupProfile = {
     login('PGPASSWORD_ADMIN', 'PGUSER_ADMIN', 'admin'),
     login('POSTGRES_REPLICATION_PASSWORD', 'POSTGRES_REPLICATION_USER', 'repl_user'),
     login('POSTGRESQL_REPLICATION_PASSWORD', 'POSTGRESQL_REPLICATION_USER', 'repl_user'),
+    login('REPLICATION_PASSWORD', 'REPLICATION_USER', REPLICATION_ROLE),
     login('REPMGR_PASSWORD', 'REPMGR_USERNAME', 'repmgr'),
   ],
   read: inServer(['pg_dumpall -w']),
