@@ -137,3 +137,15 @@ it('holds that scale-down while the volume cannot be kept, until the claims are 
   await db.settled(1, 2);
   expect(await claimNames()).toEqual(ALL_CLAIMS);
 });
+
+it('finishes a held rollout under a policy that is created again', async () => {
+  db = await DataWorld.start({ guard: true, policy: { rollout: { pauseBeforeLeader: true } } });
+  await db.setImage(2);
+  await db.phase('Held');
+  await db.deletePolicy();
+  await db.pass(10 * MINUTE);
+  expect(await db.images()).toEqual(['1', '2', '2']);
+  await db.apply({ apiVersion: 'perdure.dev/v1alpha1', kind: 'DataPolicy', metadata: { name: 'db' }, spec: {} });
+  await db.settled(2);
+  expect((await db.settle(db.set())).metadata.annotations).not.toHaveProperty(['perdure.dev/data-policy']);
+});

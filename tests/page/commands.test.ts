@@ -4,11 +4,11 @@ import { execFile } from 'node:child_process';
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Browser, Page } from 'playwright-core';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { PERDURE_BIN } from '../rig/cli.ts';
 import { newestKubectl } from '../rig/kubectl.ts';
 import { root } from '../rig/paths.ts';
-import { hasChromium, launchChromium, openTab, show, type Ui } from '../rig/ui/browser.ts';
+import { hasChromium, launchChromium, openTab, show, Ui } from '../rig/ui/browser.ts';
 import { Scene } from '../rig/ui/scene.ts';
 import { until } from '../rig/waiting.ts';
 
@@ -20,8 +20,8 @@ describe.skipIf(kubectl === undefined || !hasChromium)('the commands of perdure 
   let browser: Browser;
   let page: Page;
   let home: string;
-  const offered = (text: string | RegExp) =>
-    page.locator('main :is(.command code, pre)', { hasText: text }).first().innerText();
+  const offered = (text: string | RegExp, tab = page) =>
+    tab.locator('main :is(.command code, pre)', { hasText: text }).first().innerText();
   const sh = (command: string) =>
     new Promise<{ status: unknown; output: string }>((resolve) => {
       const env = { HOME: home, PATH: `${home}:${process.env.PATH}`, npm_config_prefix: home };
@@ -68,6 +68,31 @@ describe.skipIf(kubectl === undefined || !hasChromium)('the commands of perdure 
     await show(page, '/sets/shop/orders/backups');
     await succeeds((await offered('perdure backup')).replace('STORE', 'store'));
     await succeeds(await offered('--test'));
+  });
+
+  it('offers a user who may read little the commands that still work', async () => {
+    const { kube, perdure } = scene;
+    await kube.ok(['create', 'serviceaccount', 'guest']);
+    await kube.ok(['create', 'role', 'guest', '--verb=get,list,watch', '--resource=statefulsets,pods']);
+    await kube.ok(['create', 'rolebinding', 'guest', '--role=guest', '--serviceaccount=shop:guest']);
+    const config = JSON.parse(await kube.ok(['config', 'view', '--raw', '--minify', '-o', 'json']));
+    config.users[0].user = { token: (await kube.ok(['create', 'token', 'guest'])).trim() };
+    const kubeconfig = join(home, 'guest');
+    writeFileSync(kubeconfig, JSON.stringify(config));
+    for (const [namespace, path, text] of [
+      ['default', '/', 'auth can-i'],
+      ['shop', '/backups', 'backup list'],
+    ]) {
+      const guest = new Ui(
+        PERDURE_BIN,
+        ['--kubeconfig', kubeconfig, '-n', namespace],
+        join(perdure.dataDir, namespace),
+      );
+      onTestFinished(() => guest.stop());
+      const { page: tab } = await openTab(browser, guest);
+      await show(tab, path);
+      await succeeds((await offered(text, tab)).replace('STORE', 'store'));
+    }
   });
 
   it("tests the backup of a schedule's claim", async () => {
