@@ -46,9 +46,10 @@ describeScaling({
       await t.settled();
       const volume = async () => (await t.kube.json(['get', 'pvc', 'data-etcd-4'])).spec.volumeName;
       const stale = await volume();
+      await expect(t.scale(5)).rejects.toThrow('data-etcd-4');
+      await t.configure({ scaleUp: { join: true, selfJoinSeconds: 0 } });
       await t.scale(5);
       await soon(async () => (await t.pods()).length).toBe(5);
-      await t.configure({ scaleUp: { join: true, selfJoinSeconds: 0 } });
       await t.settled();
       expect(await voters(t)).toHaveLength(5);
       expect(await volume()).not.toBe(stale);
