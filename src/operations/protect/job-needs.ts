@@ -33,6 +33,11 @@ function memberNames({ metadata, spec }: StatefulSet): readonly string[] {
   return Array.from({ length }, (_, index) => `${metadata.name}-${(spec.ordinals?.start ?? 0) + index}`);
 }
 
+function queriedPorts({ profile }: ProtectFacts): readonly number[] {
+  const usual = (profile?.observe ?? []).flatMap(({ http }) => http?.port ?? []);
+  return [...new Set(usual.flatMap((port) => [port, profile?.connection?.port ?? port]))];
+}
+
 /** `wantsMovers`: the store or the schedule's settings need movers, or the user allows them. */
 export function jobNeedsOf(facts: ProtectFacts, wantsMovers: boolean): JobNeeds {
   const { set, profile, data, login, namedClaims, accountSecrets = [] } = facts;
@@ -44,6 +49,7 @@ export function jobNeedsOf(facts: ProtectFacts, wantsMovers: boolean): JobNeeds 
   return {
     secrets: [...new Set([...namesNeeded(set).secrets, ...accountSecrets, ...logins])].sort(),
     pods: hasOtherPods ? undefined : memberNames(set),
+    ports: queriedPorts(facts),
     movers: wantsMovers || !isCopiedFromLeader || hasOtherClaims,
   };
 }

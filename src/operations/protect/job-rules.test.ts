@@ -48,3 +48,11 @@ it('adds only what a role lacks', () => {
   const role = widened(roleFor(), roleFor({ secret: 'new' }));
   expect([may(role, 'get', 'secrets', 'new'), role.rules.length]).toEqual([true, roleFor().rules.length + 1]);
 });
+
+it.for([
+  ['etcd', 2379],
+  ['patroni', 8008],
+])('lets the Jobs of %s query its members through the proxy', ([name, port]) => {
+  const role = roleFor({}, { profile: PROFILES.find((each) => each.name === name) });
+  expect(['db-1', 'web-1'].map((pod) => may(role, 'get', 'pods/proxy', `${pod}:${port}`))).toEqual([true, false]);
+});

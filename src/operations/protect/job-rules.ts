@@ -12,6 +12,8 @@ export interface JobNeeds {
   readonly secrets: readonly string[];
   /** Undefined if the pods have random names. */
   readonly pods: readonly string[] | undefined;
+  /** The ports at which members are queried. `pods/proxy` is authorized for the name `POD:PORT`. */
+  readonly ports?: readonly number[];
   /** A mover is a pod with a random name that mounts claims. Who may create one can also mount any Secret. */
   readonly movers: boolean;
 }
@@ -21,14 +23,16 @@ const MOVER_RESOURCES = ['pods', 'persistentvolumeclaims', 'configmaps', 'volume
 const isForMovers = ({ resources, verbs }: Rule): boolean =>
   verbs.includes('create') && resources.some((each) => MOVER_RESOURCES.includes(each));
 
-function narrowed(rule: Rule, { secrets, pods, movers }: JobNeeds): readonly Rule[] {
+function narrowed(rule: Rule, { secrets, pods, ports = [], movers }: JobNeeds): readonly Rule[] {
   if (rule.resources.includes('secrets'))
     // An empty list of names would allow all.
     return secrets.length === 0 ? [] : [{ ...rule, verbs: ['get'], resourceNames: secrets }];
   if (movers) return [rule];
   if (isForMovers(rule)) return [];
   const entersPods = rule.resources.every((each) => each.startsWith('pods/'));
-  return [entersPods && pods !== undefined ? { ...rule, resourceNames: pods } : rule];
+  if (!entersPods || pods === undefined) return [rule];
+  const proxied = rule.resources.includes('pods/proxy') ? ports : [];
+  return [{ ...rule, resourceNames: [...pods, ...proxied.flatMap((port) => pods.map((pod) => `${pod}:${port}`))] }];
 }
 
 /** `all` are the rules of the example, which suit any workload. */
