@@ -30,7 +30,7 @@ growth:
   # Expand volumes that fill up. Lets the operator patch claims and read ConfigMaps. With `allNamespaces`, it can also reach every kubelet through nodes/proxy.
   automatic: false
 
-# For DataPolicies that set scaleUp.join. See docs/scale-up.md.
+# For DataPolicies that set scaleUp.join (docs/scale-up.md), and for MariaDB or MySQL with whenScaled: Delete.
 scaleUp:
   # Keep the claims that a scale-down leaves under other names. Lets the operator create and delete claims, write ConfigMaps, and patch every PersistentVolume of the cluster.
   claims: false

@@ -6,6 +6,7 @@ import type { KubeObject } from '../../schema/object.ts';
 import type { FormerMember } from '../base/data-policy.ts';
 import { ordinalIn } from '../base/facts/owner.ts';
 import type { Reason } from '../base/reason.ts';
+import { PROFILES } from '../databases/index.ts';
 import type { Decision } from './decision.ts';
 import { claimsOfMember } from './reader.ts';
 import { gate } from './reasons.ts';
@@ -15,7 +16,9 @@ import { type ObjectSnapshot, type PolicySnapshot, whyUnhealthy } from './snapsh
 /** Computes `status.formerMembers`. A member that was removed by override is still in the membership. */
 export function formerMembersAfter(snapshot: PolicySnapshot, { events }: Decision): readonly FormerMember[] {
   const { profile, status, now } = snapshot;
-  const leaving = profile?.leavesForGood && events.find(({ reason }) => reason === 'RemovingMember')?.subject;
+  // By name, because a simulation replaces each profile with a DataProfile of that name.
+  const isFinal = PROFILES.some(({ name, leavesForGood }) => name === profile?.name && leavesForGood);
+  const leaving = isFinal && events.find(({ reason }) => reason === 'RemovingMember')?.subject;
   const isBack = (name: string): boolean => {
     const member = memberNamed(name, snapshot);
     return member !== undefined && whyUnhealthy(member, snapshot) === null;

@@ -6,13 +6,22 @@ export interface Trouble {
   readonly why: string;
   /** The members that its DataPolicy would not let stop. */
   readonly held: readonly string[];
+  /** If set, only a step that starts a member of at least this ordinal is affected. */
+  readonly fromOrdinal?: number;
 }
 
 /** A step predicts nothing for a troubled database that it touches, unless it only refuses what the real policy refuses. */
-function isInDoubt(step: StepReport, lines: readonly MemberLine[], set: string, { held }: Trouble): boolean {
+function isInDoubt(
+  step: StepReport,
+  lines: readonly MemberLine[],
+  set: string,
+  { held, fromOrdinal }: Trouble,
+): boolean {
   const isInStep = ({ fromMs }: { readonly fromMs: number }): boolean =>
     fromMs > 0 && fromMs >= step.fromMs && fromMs <= step.toMs;
-  const hasChanged = lines.some((line) => line.set === set && line.intervals.some(isInStep));
+  const affected = lines.filter((line) => line.set === set && line.ordinal >= (fromOrdinal ?? 0));
+  const hasChanged = affected.some((line) => line.intervals.some(isInStep));
+  if (fromOrdinal !== undefined) return hasChanged;
   const refusals = (step.events ?? []).filter((event) => event.set === set && ['refused', 'held'].includes(event.kind));
   return hasChanged || refusals.some(({ subject }) => !held.includes(subject.split('/').at(-1)!));
 }

@@ -43,7 +43,7 @@ beforeAll(async () => {
     monitor: { view: () => ({ status: { connection: 'live', sinceMs: 0, unreadable: [] }, namespaces }) },
     cluster: { context: 'private-context', server: '', reach: '', kubectl: 'kubectl' },
     assets: new Map([['index.html', Buffer.from('the page')]]),
-    whatIf: whatIfRunner({ client, queryMembers: false, reach: '', worker: new URL(import.meta.url) }),
+    whatIf: whatIfRunner({ client, queryMembers: false, flags: {}, worker: new URL(import.meta.url) }),
   });
   authorization = `Bearer ${JSON.parse(await text(await redeem(codeOf(server.newLink())))).token}`;
 });

@@ -4,6 +4,7 @@ import {
   DATA_POLICIES,
   type DataPolicy,
   setsOf as namesIn,
+  PARTITION_ANNOTATION,
   policySpec,
   type StoredReason,
   withoutOverrideHint,
@@ -12,6 +13,7 @@ import type { StatefulSet } from '../../../operations/base/observed.ts';
 import type { Reason } from '../../../operations/base/reason.ts';
 import { type DataProfile, profileFor } from '../../../operations/members/index.ts';
 import { refusalReason } from '../../../operations/policy/index.ts';
+import { PARTITION_MANAGER } from '../../../operations/policy/partition.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { isReady } from '../../checkers/facts.ts';
 import type { DatabaseOfPod } from '../../database/in-world.ts';
@@ -113,10 +115,12 @@ export class DataSimulation {
       await this.#world.client.delete({ ...DATA_POLICIES, namespace }, name);
     }
     for (const set of setsOf(this.#world)) {
-      if (!this.#withPolicy.has(setKey(set)) || !set.spec.updateStrategy?.rollingUpdate?.partition) continue;
+      if (!this.#withPolicy.has(setKey(set))) continue;
       const { namespace = '', name = '' } = set.metadata;
-      const spec = { updateStrategy: { rollingUpdate: { partition: 0 } } };
-      await this.#world.client.patch({ ...STATEFUL_SETS, namespace }, name, 'merge', { spec });
+      const spec = set.spec.updateStrategy?.rollingUpdate && { updateStrategy: { rollingUpdate: { partition: 0 } } };
+      const patch = { metadata: { annotations: { [PARTITION_ANNOTATION]: null } }, ...(spec && { spec }) };
+      const options = { fieldManager: PARTITION_MANAGER };
+      await this.#world.client.patch({ ...STATEFUL_SETS, namespace }, name, 'merge', patch, '', options);
     }
   }
 

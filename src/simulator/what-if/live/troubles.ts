@@ -9,7 +9,8 @@ import type { MemberTransport } from '../../../operations/members/index.ts';
 import { responds } from '../../../operations/members/verdicts.ts';
 import { DatabaseClient } from '../../../operations/policy/database-client.ts';
 import type { Observation } from '../../../operations/policy/executor.ts';
-import { PolicyReader } from '../../../operations/policy/reader.ts';
+import { whyCannotRejoin } from '../../../operations/policy/former-members.ts';
+import { PolicyReader, type PolicyTarget } from '../../../operations/policy/reader.ts';
 import { whyRestartUnsafe } from '../../../operations/policy/restart-effects.ts';
 import { whyUnhealthy } from '../../../operations/policy/snapshot.ts';
 import { withAnswers } from '../../../operations/policy/status.ts';
@@ -56,6 +57,13 @@ async function troubleIn(database: DatabaseClient, found: Observation): Promise<
   return why === undefined ? undefined : { why: shortened(why, 400), held: [...holds.keys()] };
 }
 
+/** The model does not know which claims former members have left. */
+async function troubleOnScaleUp(client: Client, { set, snapshot }: PolicyTarget): Promise<Trouble | undefined> {
+  const why = await whyCannotRejoin(client, { ...set, spec: { ...set.spec, replicas: Infinity } }, snapshot);
+  if (why === null) return undefined;
+  return { why: why.message, held: [], fromOrdinal: snapshot.facts.start + snapshot.facts.replicas };
+}
+
 async function troubleOf(access: Access, policy: DataPolicy, name: string): Promise<Trouble | undefined> {
   const reader = new PolicyReader({ ...access, asUser: true });
   const database = new DatabaseClient(access);
@@ -66,7 +74,8 @@ async function troubleOf(access: Access, policy: DataPolicy, name: string): Prom
   const data = await database.query(target);
   if (data === null) return undefined;
   if (!data.members.some(responds)) return unqueried(policy, data.members[0]?.silent ?? '');
-  return troubleIn(database, { ...target, snapshot: withAnswers(target.snapshot, data, access.clock.now()) });
+  const found = { ...target, snapshot: withAnswers(target.snapshot, data, access.clock.now()) };
+  return (await troubleIn(database, found)) ?? troubleOnScaleUp(access.client, target);
 }
 
 /** Adds the databases under a DataPolicy whose state the model does not have. It only reads. */
