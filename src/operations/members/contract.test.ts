@@ -94,6 +94,7 @@ describe.each(PROFILES)('the profile $name', (profile) => {
       shutdown: ____,
       saveBeforeStop: _____,
       scaleUp: ______,
+      leavesForGood: _______,
       ...spec
     } = profile;
     const object = { apiVersion: 'perdure.dev/v1alpha1', kind: 'DataProfile', metadata: { name }, spec };
