@@ -19,6 +19,7 @@ describe.skipIf(!canRun || !hasPostgres).concurrent('perdure protect', () => {
   it('gates a database, and ends with a tested backup', async () => {
     const objects = postgres('db');
     objects[1].spec.template.spec.serviceAccountName = 'db';
+    objects[1].spec.volumeClaimTemplates[0].spec.storageClassName = 'standard-retain';
     // The restore test may not grant this Role, and must pass without it.
     const own = role(
       'db',
@@ -37,6 +38,9 @@ describe.skipIf(!canRun || !hasPostgres).concurrent('perdure protect', () => {
     expect(first).toMatchObject({ gatesRollouts: true, gatesDrains: true, backup: { state: 'verified' } });
     expect(first.create).toEqual(parseAllDocuments(printed.stdout).map((each) => each.toJS()));
     expect(reasons(first)).toEqual(expect.arrayContaining(['SingleMember', 'StoreInCluster', 'LogDeclined']));
+    const { items: volumes } = await kube.json(['get', 'persistentvolumes']);
+    const retained = volumes.filter(({ spec }) => spec.persistentVolumeReclaimPolicy === 'Retain');
+    expect(retained.map(({ spec }) => spec.claimRef.namespace)).toEqual(['shop']);
     const names = (text: string) =>
       parseAllDocuments(text).map((each) => `${each.get('kind')}/${each.getIn(['metadata', 'name'])}`);
     expect(names((await site.spawn(...command, '-o', 'yaml').done).stdout)).toEqual(names(printed.stdout));

@@ -199,6 +199,18 @@ it('reports a change that holds retention, and passes on its acceptance', () => 
   expect(schedule.status.lastBackup.retentionWarning).toBe('it shrank');
 });
 
+it('is not succeeding while the latest run has found a harm, and passes accepted risks to its Jobs', () => {
+  const { decide, end, reason, schedule, task } = scheduleWith({ accept: ['partial-backup'] });
+  decide(0);
+  const { command } = jobFor(schedule, 'backup', task().active, 'image').spec.template.spec.containers[0];
+  expect(command).toContain('--accept=partial-backup');
+  end(MINUTE, 'backup', 'succeeded', { harm: 'it has no messages' });
+  expect(reason('Succeeding')).toBe('HarmFound');
+  decide(HOUR);
+  end(HOUR + MINUTE, 'backup', 'succeeded');
+  expect(reason('Succeeding')).not.toBe('HarmFound');
+});
+
 /** A schedule that is a month old, with a new backup that has passed its test. */
 function verifiedSchedule() {
   const all = scheduleWith({ test: { schedule: '0 0 * * 0' }, objectives: { rpo: '1h', rto: '1m' } });
