@@ -32,10 +32,10 @@ describe.skipIf(!canRun || !hasPostgres)('a store on a claim', () => {
   });
   afterAll(() => site.remove());
 
-  step('protects a Deployment, and names the setting that its log lacks', async () => {
-    const { backup, policy, unprotected } = await protect();
+  step('protects a Deployment without its log', async () => {
+    const { backup, policy, unprotected } = await protect('--no-log');
     expect([backup.state, backup.logSchedule, policy]).toEqual(['verified', undefined, null]);
-    expect(unprotected.find(({ reason }) => reason === 'NoLogShipping').message).toContain('wal_keep_size');
+    expect(unprotected.map(({ reason }) => reason)).toContain('LogDeclined');
   });
 
   step('shares its files with the Jobs, and adds the log on request', async () => {

@@ -115,6 +115,7 @@ describe.skipIf(!canRun || !hasPostgres || !CLOUDS.every(hasEmulator))(
           '--store',
           store,
           '--credentials-secret=store',
+          '--allow-movers',
           '--yes',
           ...YEARLY,
         );
@@ -149,6 +150,7 @@ describe.skipIf(!canRun || !hasPostgres || !CLOUDS.every(hasEmulator))(
           cloud.address('backups/large/db'),
           '--protect',
           '--source-is-gone',
+          '--accept=own-credentials',
         ).finally(unlock);
         expect(await sh(site.in(namespace), digest)).toBe(digests[namespace]);
         expect(protection.backup.state).toBe('verified');
@@ -161,7 +163,13 @@ describe.skipIf(!canRun || !hasPostgres || !CLOUDS.every(hasEmulator))(
         expect((await run(cloud, 'backup', 'list', store, ...asOf)).backups).toMatchObject([{ state: 'Stored' }]);
 
         const restore = ['restore', `${store}/db`, ...asOf];
-        const { protection, transfers } = await run(cloud, ...restore, '--protect', '--source-is-gone');
+        const { protection, transfers } = await run(
+          cloud,
+          ...restore,
+          '--protect',
+          '--source-is-gone',
+          '--accept=own-credentials',
+        );
         expect(await sh(site.in(namespace), digest)).toBe(digests[namespace]);
         expect([protection.backup.state, transfers[0].path]).toEqual(['verified', 'direct']);
 

@@ -47,7 +47,13 @@ describe.skipIf(!restic || !minio || !hasPostgres)('restic in Jobs', () => {
 
   it('brings back the database and its schedule after the loss of their namespace', async () => {
     await kube.ok(['delete', 'namespace', 'shop'], { timeoutMs: 300_000 });
-    const { protection } = await site.run('restore', `${store}/db`, '--protect', '--source-is-gone');
+    const { protection } = await site.run(
+      'restore',
+      `${store}/db`,
+      '--protect',
+      '--source-is-gone',
+      '--accept=own-credentials',
+    );
     expect(protection.backup.state).toBe('verified');
   });
 

@@ -2,6 +2,8 @@
 import { SERVICE_ACCOUNTS } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import type { Context } from '../base/context.ts';
+import { claimsOfMember, setFacts } from '../base/facts/set-facts.ts';
+import { isShared } from '../base/facts/volume-usage.ts';
 import type { StatefulSet } from '../base/observed.ts';
 import { nullIfMissing, unlessForbidden } from '../base/reads.ts';
 import { backupMethodOf } from '../databases/backup-methods.ts';
@@ -11,6 +13,8 @@ import type { JobNeeds } from './job-rules.ts';
 import type { ProtectFacts } from './plan.ts';
 
 const LEAST_NAMED_MEMBERS = 10;
+/** So much data should not pass through the API server every night. An almost empty database uses less, log included. */
+const LARGE_BYTES = 2 ** 30;
 
 /** The pull Secrets that the pods get from their ServiceAccount. */
 export async function accountSecretsOf(
@@ -38,6 +42,21 @@ function queriedPorts({ profile }: ProtectFacts): readonly number[] {
   return [...new Set(usual.flatMap((port) => [port, profile?.connection?.port ?? port]))];
 }
 
+/** False if the volumes' usage is unknown. */
+function isLarge({ set, world }: ProtectFacts): boolean {
+  if (world === undefined) return false;
+  const facts = setFacts(set, world);
+  return facts.members
+    .flatMap(({ name }) => claimsOfMember(facts, name, world))
+    .some((claim) => {
+      const { namespace, name } = claim.metadata;
+      const usage = world.observed.volumeUsage?.find((each) => each.namespace === namespace && each.claim === name);
+      return (
+        usage !== undefined && !isShared(usage, claim) && usage.capacityBytes - usage.availableBytes >= LARGE_BYTES
+      );
+    });
+}
+
 /** `wantsMovers`: the store or the schedule's settings need movers, or the user allows them. */
 export function jobNeedsOf(facts: ProtectFacts, wantsMovers: boolean): JobNeeds {
   const { set, profile, data, login, namedClaims, accountSecrets = [] } = facts;
@@ -50,6 +69,6 @@ export function jobNeedsOf(facts: ProtectFacts, wantsMovers: boolean): JobNeeds 
     secrets: [...new Set([...namesNeeded(set).secrets, ...accountSecrets, ...logins])].sort(),
     pods: hasOtherPods ? undefined : memberNames(set),
     ports: queriedPorts(facts),
-    movers: wantsMovers || !isCopiedFromLeader || hasOtherClaims,
+    movers: wantsMovers || !isCopiedFromLeader || hasOtherClaims || isLarge(facts),
   };
 }

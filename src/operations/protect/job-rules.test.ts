@@ -1,4 +1,6 @@
 import { expect, it } from 'vitest';
+import { NOTHING_OBSERVED } from '../base/observed.ts';
+import { World } from '../base/world.ts';
 import { PROFILES } from '../members/index.ts';
 import { backupObjects } from './backup-objects.ts';
 import { widened } from './job-rules.ts';
@@ -40,6 +42,35 @@ it.for([
   [{}, {}],
 ])('allows movers with %j', ([options, facts]) => {
   expect(may(roleFor(options, facts), 'create', 'pods')).toBe(true);
+});
+
+it.for([
+  [10, 8, true],
+  [10, 9.5, false],
+  [500, 100, false],
+])('with a 10Gi claim on a file system of %iGi that has %dGi free, allows movers: %s', ([size, free, expected]) => {
+  const namespace = 'shop';
+  const set = {
+    metadata: { name: 'db', namespace },
+    spec: {
+      replicas: 1,
+      updateStrategy: {},
+      selector: {},
+      template: { spec: { containers: [] } },
+      volumeClaimTemplates: [{ ...claim, metadata: { name: 'data' } }],
+    },
+    status: {},
+  };
+  const persistentClaim = {
+    metadata: { name: 'data-db-0', namespace },
+    spec: {},
+    status: { capacity: { storage: '10Gi' } },
+  };
+  const volumeUsage = [
+    { namespace, claim: 'data-db-0', capacityBytes: size * 2 ** 30, availableBytes: free * 2 ** 30 },
+  ];
+  const world = new World({ ...NOTHING_OBSERVED, statefulSets: [set], claims: [persistentClaim], volumeUsage }, 0);
+  expect(may(roleFor({}, { profile, set, world }), 'create', 'pods')).toBe(expected);
 });
 
 it('adds only what a role lacks', () => {

@@ -3,6 +3,8 @@
 import { parseTime } from '../../base/time.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { readKeys } from '../backup/age/keys.ts';
+import { isWorthAHelper } from '../backup/direct/choose.ts';
+import { sourceBytesOf } from '../backup/format.ts';
 import { keyIdsOf } from '../backup/history/keys.ts';
 import { piecesOfLog } from '../backup/log-pieces.ts';
 import type { RestoreOptions } from '../backup/restore/plan.ts';
@@ -117,6 +119,8 @@ export async function planRecovery(context: Context, options: RecoverOptions): P
   const { stored, choice } = found;
   const workload = workloadIn(stored, options);
   const { namespace } = stored.backup.metadata;
+  // The new volumes may not have been measured yet.
+  const allowMovers = isWorthAHelper('auto', sourceBytesOf(stored.backup));
   const subject = { namespace, name: stored.backup.spec.statefulSet, kind: workload.kind as WorkloadKind };
   const { access } = await checkOperator(context, subject).catch(advising('To restore the data first, omit --protect'));
   const { items } = await client.list<BackupSchedule>({ ...BACKUP_SCHEDULES, namespace });
@@ -169,7 +173,7 @@ export async function planRecovery(context: Context, options: RecoverOptions): P
     );
   const plan = {
     ...common,
-    order: { ...subject, ...names, store, saved, keepsAll, testStorageClass: storageClass },
+    order: { ...subject, ...names, store, saved, keepsAll, allowMovers, testStorageClass: storageClass },
     secrets,
   };
   const silence = store === source ? await silenceOf(context, found, saved?.spec, options) : undefined;
