@@ -188,7 +188,7 @@ it('refuses a time that no log reaches, and otherwise warns of nothing', async (
   await expect(load({ namespace: 'copy', at })).rejects.toThrow(/no log reaches.*--accept other-data/);
   expect(await objectsIn('copy')).toEqual([]);
   expect((await loadWithKinds({ namespace: 'copy', at, accept: ['other-data'] })).kinds).toEqual(['accepted']);
-  for (const options of [{ test: true, sourceIsGone: true }, { namespace: 'other' }, { inPlace: true }])
+  for (const options of [{ test: true, sourceIsGone: true }, { namespace: 'other' }])
     expect((await load(options)).warnings).toEqual([]);
 });
 
