@@ -66,11 +66,14 @@ describe.skipIf(!canRun || !hasPostgres).concurrent('a restore in place', { time
       );
       await shop.kube.ok(['create', 'quota', 'claims', '--hard=persistentvolumeclaims=1']);
       await shop.kube.ok(['wait', 'quota/claims', '--for=jsonpath={.status.used.persistentvolumeclaims}=1']);
-      await expect(shop.restore(key)).rejects.toThrow('exceeded quota');
+      // The damage is on record until a test passes.
+      await expect(shop.restore(key)).rejects.toThrow('failed its test');
+      const accepted = [...key, '--accept', 'other-data'];
+      await expect(shop.restore(accepted)).rejects.toThrow('exceeded quota');
       expect([await shop.digest(), (await shop.pod('db-0')).metadata.uid]).toEqual([old, metadata.uid]);
       await shop.expectTidy();
 
-      await shop.restore([...key, '--overwrite']);
+      await shop.restore([...accepted, '--overwrite']);
       expect(await shop.digest()).toBe(saved);
     },
   );

@@ -1,5 +1,6 @@
 import { failedTo, OperationError, unlessCancelled } from '../../base/context.ts';
 import { counted } from '../../base/text.ts';
+import { flagFor } from '../../custody/risks.ts';
 import { withProgress } from '../../workload/transfer/progress.ts';
 import { snapshotsOf } from '../description.ts';
 import { type Input, mayLoadDirectly } from '../direct/load.ts';
@@ -81,6 +82,6 @@ export function wayAround({ address }: CorruptBackup, base: StoredBackup, pieces
     return `a restore by the workload's name now uses an earlier backup, if there is one whose log reaches as far. See: perdure backup list ${base.store.address('')}`;
   const time = pieces[index - 1]?.backup.status.log?.time;
   return time !== undefined && isLater(time, base.backup.status.endedAt)
-    ? `to replay the log up to the corrupt piece, pass --at ${time}`
+    ? `to replay the log up to the corrupt piece, pass --at ${time} ${flagFor('other-data')}`
     : `to restore the backup without its log, name it in full and omit --at: ${base.address}`;
 }
