@@ -96,7 +96,15 @@ describe.skipIf(!canRun || !hasPostgres || !has('redis-server')).concurrent('unu
     );
     const { inventory, contents } = (await backUp('two')).status;
     expect([inventory.complete, contents.altered]).toEqual([false, 'the server on port 6380']);
-    const copy = await site.run('backup', 'sts/db', join(site.home, 'files'), '-n', 'two', '--volumes=only');
+    const copy = await site.run(
+      'backup',
+      'sts/db',
+      join(site.home, 'files'),
+      '-n',
+      'two',
+      '--volumes=only',
+      '--accept=partial-backup',
+    );
     expect(copy.status.inventory.complete).toBe(false);
   });
 
@@ -184,6 +192,9 @@ describe.skipIf(!canRun || !hasPostgres || !has('redis-server')).concurrent('unu
       const restored = await runs();
       if (name === 'etcd' && replicas === 1)
         await kube.ok(['patch', 'datapolicy/db', '--type=merge', '-p={"spec":{"rollout":{"allowDowntime":true}}}']);
+      // The image has no redis-check-aof.
+      if (name === 'redis')
+        await kube.ok(['patch', 'datapolicy/db', '--type=merge', '-p={"spec":{"rollout":{"allowUnchecked":true}}}']);
       await kube.ok(['rollout', 'restart', 'sts/db']);
       await eventually(async () => {
         expect((await runs()).filter((id) => id && !restored.includes(id))).toHaveLength(replicas);
