@@ -7,7 +7,9 @@ import { UserError } from './output.ts';
 const MANIFEST = /\.(ya?ml|json)$/i;
 export const KUSTOMIZATIONS = ['kustomization.yaml', 'kustomization.yml', 'Kustomization'];
 const STANDARD_INPUT = 0;
-const MAX_BYTES = 512 * 1024 * 1024;
+/** The size limit of one file. Parsing takes about thirty times as much memory. */
+const MAX_MIB = 32;
+const MAX_BYTES = MAX_MIB * 2 ** 20;
 
 interface Source {
   readonly name: string;
@@ -64,7 +66,10 @@ export async function readManifests(
   const manifests: Manifest[] = [];
   for (const { name, read } of paths.flatMap(sourcesOf)) {
     try {
-      manifests.push(...(await readObjects(readText(read()), name)));
+      const bytes = read();
+      if (bytes.length > MAX_BYTES)
+        throw new UserError(`${name} exceeds the limit of ${MAX_MIB} MiB. Split it into several files.`);
+      for (const manifest of await readObjects(readText(bytes), name)) manifests.push(manifest);
     } catch (error) {
       if (error instanceof TextError) throw new UserError(`${name}: ${error.message}.`);
       if (error instanceof ManifestError) throw new UserError(error.message);

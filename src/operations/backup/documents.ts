@@ -1,21 +1,44 @@
 import { isDeepStrictEqual } from 'node:util';
-import { parseAllDocuments, stringify } from 'yaml';
+import { type Document, isScalar, parseAllDocuments, stringify, visit } from 'yaml';
 import { isRecord } from '../../base/json.ts';
 import type { KubeObject } from '../../schema/object.ts';
+
+/** The size limit of `backup.yaml` and `manifests.yaml`. Parsing takes about thirty times as much memory. */
+const MAX_FILE_MIB = 64;
+const tooLarge = (): Error => new Error(`the description or the manifests exceed the limit of ${MAX_FILE_MIB} MiB`);
+
+/** The library's own check takes quadratic time. */
+function duplicateKeyIn(document: Document): string | undefined {
+  let duplicate: string | undefined;
+  visit(document, {
+    Map(_, { items }) {
+      const seen = new Set<unknown>();
+      for (const { key } of items.filter((pair) => isScalar(pair.key))) {
+        if (seen.has(String(key))) duplicate ??= String(key);
+        seen.add(String(key));
+      }
+    },
+  });
+  return duplicate;
+}
 
 /**
  * Parses a YAML file of a backup. All versions of the backup format use YAML 1.2, in which an unquoted `yes` or `1_000`
  * is a string. kubectl differs: it reads manifests as YAML 1.1, where these are a boolean and a number.
  */
 export function parseDocuments(text: string): readonly KubeObject[] {
-  return [...parseAllDocuments(text, { version: '1.2', logLevel: 'silent' })].flatMap((document, index) => {
-    const [error] = document.errors;
-    if (error !== undefined) throw new Error(`document ${index + 1}: ${error.message.split('\n')[0]}`);
-    const value: unknown = document.toJS();
-    if (value === null) return [];
-    if (isRecord(value) && typeof value.kind === 'string' && isRecord(value.metadata)) return value as KubeObject;
-    throw new Error(`document ${index + 1} is not a Kubernetes object`);
-  });
+  return [...parseAllDocuments(text, { version: '1.2', logLevel: 'silent', uniqueKeys: false })].flatMap(
+    (document, index) => {
+      const [error] = document.errors;
+      if (error !== undefined) throw new Error(`document ${index + 1}: ${error.message.split('\n')[0]}`);
+      const duplicate = duplicateKeyIn(document);
+      if (duplicate !== undefined) throw new Error(`document ${index + 1}: the key ${duplicate} appears twice`);
+      const value: unknown = document.toJS();
+      if (value === null) return [];
+      if (isRecord(value) && typeof value.kind === 'string' && isRecord(value.metadata)) return value as KubeObject;
+      throw new Error(`document ${index + 1} is not a Kubernetes object`);
+    },
+  );
 }
 
 /**
@@ -51,6 +74,7 @@ function formatDocument(object: object): string {
 export function formatDocuments(objects: readonly object[]): string {
   const plain: readonly object[] = JSON.parse(JSON.stringify(objects));
   const usual = plain.map(yamlOf).join('---\n');
+  if (Buffer.byteLength(usual) > MAX_FILE_MIB * 2 ** 20) throw tooLarge();
   if (isFaithful(usual, plain)) return usual;
   const text = plain.map(formatDocument).join('---\n');
   if (!readsAs(text, plain)) throw new Error('the manifests cannot be written in a form that restore reads back');
@@ -59,7 +83,12 @@ export function formatDocuments(objects: readonly object[]): string {
 
 export async function readText(content: AsyncIterable<Buffer>): Promise<string> {
   const chunks: Buffer[] = [];
-  for await (const chunk of content) chunks.push(chunk);
+  let bytes = 0;
+  for await (const chunk of content) {
+    bytes += chunk.length;
+    if (bytes > MAX_FILE_MIB * 2 ** 20) throw tooLarge();
+    chunks.push(chunk);
+  }
   return Buffer.concat(chunks).toString('utf8');
 }
 

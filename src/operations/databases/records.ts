@@ -12,35 +12,49 @@ export async function* recordsIn(
   sizeOf: (start: Buffer) => number,
   truncated: () => Error,
 ): AsyncGenerator<Buffer> {
-  let [chunks, bytes, needed]: [Buffer[], number, number] = [[], 0, headerBytes];
-  for await (const chunk of stream) {
-    chunks.push(chunk);
-    bytes += chunk.length;
-    if (bytes < needed) continue;
-    let rest = Buffer.concat(chunks);
-    for (;;) {
-      needed = rest.length < headerBytes ? headerBytes : sizeOf(rest);
-      if (needed < headerBytes) throw truncated();
-      if (rest.length < needed) break;
-      yield rest.subarray(0, needed);
-      rest = rest.subarray(needed);
+  /** The start of a header. */
+  let rest: Buffer = Buffer.alloc(0);
+  /** A record that spans chunks. It is filled in place, so that a large one is in memory only once. */
+  let record: Buffer | undefined;
+  let filled = 0;
+  for await (let chunk of stream) {
+    if (record !== undefined) {
+      const copied = chunk.copy(record, filled);
+      filled += copied;
+      if (filled < record.length) continue;
+      yield record;
+      record = undefined;
+      chunk = chunk.subarray(copied);
     }
-    [chunks, bytes] = [[rest], rest.length];
+    rest = Buffer.concat([rest, chunk]);
+    while (rest.length >= headerBytes) {
+      const size = sizeOf(rest);
+      if (size < headerBytes) throw truncated();
+      if (size <= rest.length) yield rest.subarray(0, size);
+      else {
+        record = Buffer.allocUnsafe(size);
+        filled = rest.copy(record);
+      }
+      rest = rest.subarray(size);
+    }
   }
-  if (bytes > 0) throw truncated();
+  if (record !== undefined || rest.length > 0) throw truncated();
 }
 
 const CHUNK_BYTES = 256 * 1024;
 
-/** Joins small records, each of which would otherwise be compressed or sent by itself. */
+/** Joins small records, each of which would otherwise be compressed or sent by itself, and splits large ones. */
 export async function* inChunks(records: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
   let [waiting, bytes]: [Buffer[], number] = [[], 0];
   for await (const record of records) {
-    waiting.push(record);
-    bytes += record.length;
-    if (bytes < CHUNK_BYTES) continue;
-    yield Buffer.concat(waiting);
-    [waiting, bytes] = [[], 0];
+    for (let at = 0; at < record.length; at += CHUNK_BYTES) {
+      const part = record.subarray(at, at + CHUNK_BYTES);
+      waiting.push(part);
+      bytes += part.length;
+      if (bytes < CHUNK_BYTES) continue;
+      yield Buffer.concat(waiting);
+      [waiting, bytes] = [[], 0];
+    }
   }
   if (bytes > 0) yield Buffer.concat(waiting);
 }

@@ -80,10 +80,11 @@ export async function withDiskChecked(reports: Reports, session: Session): Promi
 export const isLockedOut = ({ role, notices = [] }: MemberFacts): boolean =>
   role === null && notices.some(({ why }) => why.reason === 'ConnectionsExhausted');
 
-async function readConfiguredDirectory(member: MemberFacts, access: DatabaseAccess) {
+async function readConfiguredDirectory(member: MemberFacts, access: DatabaseAccess, named?: string) {
   const session = await openSession(access, 'query');
   const peer = session.members.find(({ name }) => name === member.name)!;
-  const [directory] = configuredIn(peer.container, access.sets.find(({ pods }) => pods.includes(peer.pod))!.set);
+  const { set } = access.sets.find(({ pods }) => pods.includes(peer.pod))!;
+  const directory = named ?? configuredIn(peer.container, set)[0];
   if (directory === undefined) return undefined;
   return { peer, directory, output: await session.exec(peer, diskQuery(directory)) };
 }
@@ -107,7 +108,8 @@ const MAY_BE_FULL = /no space left|could not write|quota exceeded/i;
 /** Names the volume if a member's error suggests that it is full, and `df` confirms that. */
 export async function withFullDiskFound(member: MemberFacts, access: DatabaseAccess): Promise<MemberFacts> {
   if (member.role !== null || !MAY_BE_FULL.test(member.silent ?? '')) return member;
-  const found = await readConfiguredDirectory(member, access);
+  const named = /no space left in (\/.*)/.exec(member.silent ?? '')?.[1];
+  const found = await readConfiguredDirectory(member, access, named);
   const writes = found && writesAfter(found.output, found.directory);
   if (!writes || isUnknown(writes) || writes.refusal === null) return member;
   return { ...member, cannotSave: true, silent: `${writes.refusal.message}: ${member.silent}` };

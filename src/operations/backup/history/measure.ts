@@ -2,7 +2,7 @@
 import { type Context, SILENT } from '../../base/context.ts';
 import { containerFor } from '../../members/index.ts';
 import { surveyOf } from '../../workload/survey.ts';
-import { rowsOf } from '../../workload/transfer/member.ts';
+import { memberOf, rowsOf } from '../../workload/transfer/member.ts';
 import { type Backup, sourceBytesOf } from '../format.ts';
 import { logSourceOf } from '../log-source.ts';
 import { countedContents, recordContents } from '../proof/record-contents.ts';
@@ -18,9 +18,15 @@ export interface MeasureOptions {
 /** A database within these limits is read in a moment, so it is measured in every run. */
 const SMALL = { rows: 100_000, objects: 200, bytes: 256 * 2 ** 20 };
 
-/** Whether the database was small when it was last seen: in the `previous` piece, or else in the backup. */
+const BUDGET_MS = 20_000;
+
+/**
+ * Whether the database was small when it was last seen: in the `previous` piece, or else in the backup. One that could not
+ * be read in full does not count as small, so it is left alone until the next backup.
+ */
 export function isSmall(base: Backup, previous: Backup | undefined): boolean {
   const { contents } = (isLater(previous?.status.holdsUntil, base.status.holdsUntil) ? previous! : base).status;
+  if (contents?.unknown !== undefined || contents?.unreadCount !== undefined) return false;
   const { total = Number.NaN, objectCount = Number.NaN } = contents ? { ...base.status.contents, ...contents } : {};
   const bytes = sourceBytesOf(base) + (base.status.databaseFiles?.fileBytes ?? 0);
   return total <= SMALL.rows && objectCount <= SMALL.objects && bytes <= SMALL.bytes;
@@ -46,14 +52,30 @@ export async function beginMeasuring(
   isCheap: boolean,
 ): Promise<FinishMeasuring> {
   if (!(measure ?? isCheap)) return async () => ({});
-  const measuring = measure ? context : { ...context, ...SILENT };
+  // Unless the user has asked for it, a measurement has a time limit, because the piece waits for it.
+  const overdue = new AbortController();
+  const measuring = measure
+    ? context
+    : { ...context, ...SILENT, signal: AbortSignal.any([context.signal, overdue.signal]) };
+  const { set, profile, member } = source;
+  const limited = { ...source, member: memberOf(measuring, set, profile, member.name) };
+  const withinBudget = <T>(work: Promise<T>): Promise<T> => {
+    const timer = context.clock.setTimer(BUDGET_MS, () =>
+      overdue.abort(new Error(`it took more than ${BUDGET_MS / 1000} s`)),
+    );
+    return work.finally(() => timer.cancel());
+  };
   const failed = async ({ message }: Error): ReturnType<FinishMeasuring> => {
     context.signal.throwIfAborted();
-    measuring.warn('fallback', `the source could not be measured: ${message}`);
+    context.warn(
+      'fallback',
+      `the source could not be measured, so a test cannot compare this piece with it: ${message}`,
+    );
     return { contents: { unknown: 'the source could not be measured' } };
   };
-  return begin(measuring, source, valueChecksums || isCheap || source.commands.log?.isVerbatim === false).then(
-    (finish) => () => finish().catch(failed),
+  const checksums = valueChecksums || isCheap || source.commands.log?.isVerbatim === false;
+  return withinBudget(begin(measuring, limited, checksums)).then(
+    (finish) => () => withinBudget(finish()).catch(failed),
     (error: Error) => () => failed(error),
   );
 }

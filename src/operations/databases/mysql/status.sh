@@ -7,7 +7,12 @@ case $version in
   8.0.1[0-9]* | 8.0.2[01]*) replication="SHOW SLAVE STATUS; $group" ;;
   *) replication="SHOW REPLICA STATUS; $group" ;;
 esac
-[ "$log_bin" = 0 ] || replication="$replication SHOW BINARY LOGS;"
+if [ "$log_bin" != 0 ]; then
+  # A commit that waits for space holds the lock that SHOW BINARY LOGS needs. It also has a GTID, which a restart drops.
+  log=$(sql -e "SELECT @@log_bin_basename FROM information_schema.processlist WHERE state LIKE 'Waiting for % space' LIMIT 1")
+  [ -z "$log" ] || { echo "its commits wait, because there is no space left in ${log%/*}" >&2; exit 1; }
+  replication="$replication SHOW BINARY LOGS;"
+fi
 # Read the GTID variables with SELECT, because SHOW VARIABLES truncates long values.
 case $version in
   *MariaDB*) executed='@@gtid_binlog_pos AS gtid_binlog_pos, @@gtid_slave_pos AS gtid_slave_pos, @@gtid_binlog_state AS gtid_binlog_state' ;;

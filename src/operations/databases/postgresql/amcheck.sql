@@ -8,7 +8,8 @@ set local session_replication_role = replica;
 set local perdure.schemas = :'schemas';
 set local enable_bitmapscan = off;
 set local max_parallel_workers_per_gather = 0;
-select count(set_config(name, '0', true)) as ignored from pg_settings where name in ('jit', 'lock_timeout') \gset
+set local lock_timeout = '5s';
+select count(set_config(name, '0', true)) as ignored from pg_settings where name = 'jit' \gset
 create extension if not exists amcheck;
 do $$
 declare
@@ -63,6 +64,8 @@ begin
         else
           problem := sqlerrm;
         end if;
+        -- A prepared transaction keeps its locks in a restored server. All waits together take about ten seconds.
+        perform set_config(name, greatest(1, setting::int / 2)::text, true) from pg_settings where name = 'lock_timeout' and sqlstate = '55P03';
         unchecked := unchecked || regexp_replace(format('%I.%s (%s)', current_database(), item.name, problem), '[[:cntrl:]]', ' ', 'g');
     end;
   end loop;

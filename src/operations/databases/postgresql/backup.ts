@@ -53,10 +53,7 @@ export const SCHEMAS_SQL: string = schemasSql;
 
 /** Builds a command that runs a psql script in each database of the running server. */
 export const inEachDatabase = (script: string): readonly string[] =>
-  inServer([
-    assign('SCRIPT', script),
-    `all=$(databases); for database in $all; do printf '%s\\n' "$SCRIPT" | sql -d "$database"; done`,
-  ]);
+  inServer([assign('SCRIPT', script), 'in_each_database run_sql "$SCRIPT"']);
 
 /** Builds a command that runs on the restored files. */
 const onFiles = (scripts: readonly string[], ...args: readonly string[]): readonly string[] =>

@@ -30,12 +30,18 @@ select case when current_setting('server_version_num')::int < 140000 then '90'
   else 'case pg_column_compression(t.%1$I) when ''pglz'' then 90 when ''lz4'' then 255 else 1 end' end as ratio \gset
 -- Each table is first listed as unread, and a later row replaces that. A table with index expressions gets a second
 -- attempt with the search path of schemas.sql. That path cannot come first, because it changes the text of reg* values.
+-- Each table that cannot be read halves the wait for a lock, so that all waits together take about ten seconds.
 set perdure.counted = '';
-select format('select %L, ''-'', 0, ''unread''', name), format('set perdure.counted = %L; %s', relation::oid, counting),
+set perdure.reading = '';
+select format('select %L, ''-'', 0, ''unread''', name),
+  format('do $$ begin if current_setting(''perdure.reading'') <> current_setting(''perdure.counted'') then
+    perform set_config(''lock_timeout'', greatest(1, setting::int / 2)::text, false) from pg_settings where name = ''lock_timeout''; end if;
+    perform set_config(''perdure.reading'', %L, false); end $$', relation::oid),
+  format('set perdure.counted = %L; %s', relation::oid, counting),
   case when exists (select from pg_index where indrelid = relation and (indexprs is not null or indpred is not null))
     or exists (select from pg_statistic_ext where stxrelid = relation)
-  then format('set local search_path = pg_catalog, %s, %s; %s where %s having %4$s', relnamespace::regnamespace, :'schemas', counting,
-    format('pg_catalog.current_setting(''perdure.counted'') <> %L', relation::oid)) end
+  then format('set local search_path = pg_catalog, %s, %s; %s where %s having %4$s; set perdure.counted = %L', relnamespace::regnamespace, :'schemas', counting,
+    format('pg_catalog.current_setting(''perdure.counted'') <> %L', relation::oid), relation::oid) end
 from unnest(:'tables'::regclass[]) relation join pg_class c on c.oid = relation,
   regexp_replace(format('%I.%s', current_database(), relation), '[[:cntrl:]]', '?', 'g') name,
   -- A failover manager's tables change in a restored server, even without clients.

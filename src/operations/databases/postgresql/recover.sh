@@ -32,6 +32,10 @@ replay() {
 # Replay stops at a CREATE TABLESPACE whose directory is missing, and can continue once it exists. Volumes that are not
 # being restored are read-only here, and the restore later checks that all data is on those that are.
 until said=$(replay "$@"); do
+  # Replay also stops where it needs a limit that the source raised after the backup.
+  earlier=$recorded recorded=$(recorded_settings)
+  # shellcheck disable=SC2086
+  [ "$recorded" = "$earlier" ] || { set -- "$@" $recorded; continue; }
   directory=$(printf '%s\n' "$said" | sed -n 's|.*FATAL:  directory "\(/.*\)" does not exist$|\1|p')
   if [ -z "$directory" ] || [ -e "$directory" ] || ! (umask 022; mkdir -p "$directory"); then
     printf '%s\n' "$said" >&2
@@ -39,6 +43,10 @@ until said=$(replay "$@"); do
   fi
   [ "$(id -u)" != 0 ] || chown "$user:$group" "$directory"
 done
+# The server does not start with more prepared transactions than its configuration allows, and ALTER SYSTEM is not logged.
+if [ "$ACTION" = promote ] && [ -n "$(ls pg_twophase)" ]; then
+  echo "max_prepared_transactions = $(control 'max_prepared_xacts setting')" >>postgresql.auto.conf
+fi
 if [ "$ACTION" = promote ] && [ -n "$archived_term" ]; then
   # shellcheck disable=SC2086
   rm -f $reserved pg_wal/archive_status/*

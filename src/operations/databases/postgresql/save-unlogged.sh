@@ -12,18 +12,15 @@ reader=perdure-unlogged-$$
 # Both ends use the same text forms of values.
 settings="set timezone = 'UTC'; set datestyle = 'ISO'; set intervalstyle = 'postgres'; set extra_float_digits = 3; set lc_monetary = 'C';
 set standard_conforming_strings = on; set row_security = off; set max_parallel_workers_per_gather = 0;"
-save() {
-  all=$(databases)
-  for database in $all; do
-    # Sequences come first, so that new rows do not take the keys of saved ones.
-    relations=$(sql -d "$database" -c "select oid from pg_class where relpersistence = 'u' and relkind in ('S', 'r') order by relkind = 'r'")
-    [ -n "$relations" ] || continue
-    # As a replica, the session fires no triggers and checks no foreign keys.
-    printf '%s\n' "\\connect $database" "$settings" 'set session_replication_role = replica; set default_transaction_read_only = off;'
-    {
-      printf '%s\n' "$settings set lock_timeout = '5s';" "select format('set client_encoding = %L;', current_setting('client_encoding'));"
-      for relation in $relations; do printf '%s\n' "\\set relation $relation" "$TABLE_SQL"; done
-    } | PGAPPNAME=$reader sql -d "$database"
-  done
+save_database() {
+  # Sequences come first, so that new rows do not take the keys of saved ones.
+  relations=$(run_sql "select oid from pg_class where relpersistence = 'u' and relkind in ('S', 'r') order by relkind = 'r'") || return
+  [ -n "$relations" ] || return 0
+  # As a replica, the session fires no triggers and checks no foreign keys.
+  printf '%s\n' "\\connect $database" "$settings" 'set session_replication_role = replica; set default_transaction_read_only = off;'
+  {
+    printf '%s\n' "$settings set lock_timeout = '5s';" "select format('set client_encoding = %L;', current_setting('client_encoding'));"
+    for relation in $relations; do printf '%s\n' "\\set relation $relation" "$TABLE_SQL"; done
+  } | PGAPPNAME=$reader sql -d "$database" || exit
 }
-watch_output save
+watch_output in_each_database save_database

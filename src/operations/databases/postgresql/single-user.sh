@@ -30,10 +30,16 @@ fi
 
 control() { LC_ALL=C TZ=UTC pg_controldata . | sed -n "s/^$1: *//p"; }
 set -- -D . -c config_file=/dev/null -c lc_messages=C -c archive_mode=off -c max_replication_slots=1000
-for name in wal_level wal_log_hints track_commit_timestamp max_connections max_worker_processes max_wal_senders \
-  max_prepared_xacts:max_prepared_transactions max_locks_per_xact:max_locks_per_transaction; do
-  set -- "$@" -c "${name#*:}=$(control "${name%:*} setting")"
-done
+# A replay writes the source's later values into the control file, so this can print others afterwards.
+recorded_settings() {
+  for name in wal_level wal_log_hints track_commit_timestamp max_connections max_worker_processes max_wal_senders \
+    max_prepared_xacts:max_prepared_transactions max_locks_per_xact:max_locks_per_transaction; do
+    echo "--${name#*:}=$(control "${name%:*} setting")"
+  done
+}
+recorded=$(recorded_settings)
+# shellcheck disable=SC2086
+set -- "$@" $recorded
 [ "$major" -lt 18 ] || set -- "$@" -c max_active_replication_origins=10000
 libraries=$(setting shared_preload_libraries)
 [ -z "$libraries" ] || set -- "$@" -c "shared_preload_libraries=$libraries" -c "dynamic_library_path=$(setting dynamic_library_path)"

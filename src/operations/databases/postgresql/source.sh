@@ -4,7 +4,7 @@
 login 'show data_directory'
 cd -P "$answer" || exit 1
 export PGDATA="$PWD" PGAPPNAME=perdure
-export PGOPTIONS="${PGOPTIONS:-} -c statement_timeout=0 -c idle_in_transaction_session_timeout=0 -c search_path=pg_catalog"
+export PGOPTIONS="${PGOPTIONS:-} -c statement_timeout=0 -c lock_timeout=15s -c idle_in_transaction_session_timeout=0 -c search_path=pg_catalog"
 sql() { psql -XAtqw -F "$tab" -v ON_ERROR_STOP=1 "$@"; }
 # Prints a URI for each database that accepts connections. A connection limit of -2 marks a database that an interrupted
 # DROP DATABASE has left unusable.
@@ -12,6 +12,15 @@ databases() {
   sql -d postgres -c "select 'postgresql:///' || regexp_replace(encode(convert_to(datname, getdatabaseencoding()), 'hex'), '..', '%\&', 'g')
     from pg_database where datallowconn and datconnlimit <> -2 order by datname"
 }
+# in_each_database COMMAND...: runs a command with $database set to each of those. One that is dropped meanwhile is skipped.
+in_each_database() {
+  all=$(databases)
+  for database in $all; do
+    "$@" || { all=$(databases) && ! printf '%s\n' "$all" | grep -qxF "$database"; } || return
+  done
+}
+# run_sql SCRIPT [OPTION...]: runs a psql script in $database.
+run_sql() { script=$1; shift; printf '%s\n' "$script" | sql -d "$database" "$@"; }
 # closed_databases COLUMNS: prints COLUMNS for each database that does not accept connections, except for templates.
 closed_databases() {
   sql -d postgres -c "select $1 from pg_database, regexp_replace(quote_ident(datname), '[[:cntrl:]]', '?', 'g') name

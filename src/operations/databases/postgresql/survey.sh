@@ -14,5 +14,4 @@ for link in *; do
   [ ! -L "$link" ] || [ "$link" = pg_wal ] || row uses "$link" "$(readlink -f "$link")"
 done
 printf '%s\n' "$SERVER_SQL" | sql -d postgres
-all=$(databases)
-for database in $all; do sql -d "$database" -c "$DATABASE_SQL"; done
+in_each_database run_sql "$DATABASE_SQL"

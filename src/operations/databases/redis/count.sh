@@ -10,7 +10,7 @@ before=$1 keyspace='' offset=0 all=0 volatile=0 gone=0 dropped=''
 checksum() {
   step='0 0 0' field_expiry=$(cli COMMAND INFO HPTTL | sed -n '/^hpttl/p')
   # shellcheck disable=SC2086
-  while step=$(cli -n "$1" EVAL "$CHECKSUM" 0 $step "$field_expiry"); do
+  while step=$(cli -n "$1" EVAL "$CHECKSUM" 0 $step "$field_expiry" '' "$before"); do
     case $step in '' | *[!0-9\ ]*) return ;; '0 '*) echo "db$1 ${step#0 }"; return ;; esac
   done
 }

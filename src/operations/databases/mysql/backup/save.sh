@@ -92,6 +92,11 @@ rows() {
 
 # A Galera member first has to apply the writes that other members have acknowledged.
 if is_galera; then sql -e 'SET wsrep_sync_wait = 1; BEGIN; COMMIT'; fi
+# The dump program would wait for a locked table without a limit, so this session meets the lock first.
+probes=$(sql --raw -e "$session SELECT CONCAT('SELECT 1 FROM ', CONVERT($quoted USING utf8mb4), ' LIMIT 0;') $tables AND NOT $external")
+case $(printf '%s\n' "$session $probes" | sql 2>&1) in
+  *'ERROR 1205'*) echo 'a table has been locked for 15 seconds. Back up again after the schema change' >&2; exit 1 ;;
+esac
 ids_before=$(table_ids)
 schema_before=$(schema "$@")
 # Write the dump in three steps:

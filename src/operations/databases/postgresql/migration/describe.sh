@@ -2,5 +2,4 @@
 # The session's own options would hide the server's settings.
 printf '%s\n' "$SERVER_SQL" | (export PGOPTIONS='' && sql -d postgres)
 [ ! -L pg_wal ] || row obstacle 'pg_wal is outside the data directory'
-all=$(databases)
-for database in $all; do printf '%s\n' "$DATABASE_SQL" | sql -d "$database"; done
+in_each_database run_sql "$DATABASE_SQL"

@@ -31,5 +31,5 @@ export const sortOrder: SortOrder = {
   providers: inEachDatabase(PROVIDERS_SQL),
   libraries: (major) => shell([USER, 'libraries'], major),
   whyOther: whyOtherOrder,
-  reindex: inEachDatabase(REINDEX_SQL),
+  reindex: inEachDatabase(`set lock_timeout = 0;\n${REINDEX_SQL}`),
 };

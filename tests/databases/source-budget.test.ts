@@ -1,0 +1,91 @@
+// The limits on what Perdure's scripts ask of a server, on real servers of this host.
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { inEachDatabase } from '../../src/operations/databases/postgresql/backup.ts';
+import { redisMigration } from '../../src/operations/databases/redis/migration/index.ts';
+import { postgresql } from './values/postgresql.ts';
+import { redis } from './values/redis.ts';
+import { Server } from './values/server.ts';
+
+describe.skipIf(postgresql.programs().includes(null))('PostgreSQL', () => {
+  const { commands } = postgresql;
+  let server: Server;
+  beforeAll(async () => {
+    server = await Server.create(postgresql);
+    await server.initialize();
+  });
+  afterAll(() => server?.remove());
+
+  it('skips a database that is dropped before its turn, and fails on any other error', () => {
+    server.ask('create database a; create database b; create database c');
+    const script = `select 'drop database b' where current_database() = 'a' \\gexec\nselect current_database()`;
+    expect(String(server.run(inEachDatabase(script)))).toBe('a\nc\npostgres\ntemplate1\n');
+    expect(() => server.run(inEachDatabase("select 1 / (current_database() <> 'a')::int"))).toThrow('division by zero');
+  });
+
+  // Without a shared limit, 300 locked tables would take longer than this test may.
+  it('counts and checks the other tables while many are locked', async () => {
+    server.ask(`create table free as select 1 n; create table events (id int) partition by hash (id);
+      select format('create table e%s partition of events for values with (modulus 300, remainder %1$s)', generate_series(0, 299)) \\gexec`);
+    const migration = spawn('psql', ['-XAtq'], server.options);
+    onTestFinished(() => void migration.kill());
+    migration.stdin.write('begin; alter table events add x int; select 1;\n');
+    await once(migration.stdout, 'data');
+    const counted = server.count();
+    expect(counted.filter(({ unread }) => unread)).toHaveLength(300);
+    expect(counted.find(({ name }) => name.endsWith('.free'))).toMatchObject({ count: 1 });
+    const checked = String(server.run(commands.checks.find(({ name }) => name === 'amcheck').command));
+    expect(checked.match(/^unchecked.*lock timeout/gm)).toHaveLength(300);
+  });
+
+  it('replays a log that needs a limit which was raised after the backup', async () => {
+    const [source, copy] = [await Server.create(postgresql), await Server.create(postgresql)];
+    onTestFinished(async () => void (await Promise.all([source.remove(), copy.remove()])));
+    await source.initialize();
+    source.ask("create table t (n int); alter system set wal_keep_size = '1GB'; select pg_reload_conf()");
+    const backup = source.backUp();
+    source.ask('alter system set max_prepared_transactions = 10');
+    await source.stop();
+    await source.start();
+    source.ask("begin; insert into t values (1); prepare transaction 'a'; commit prepared 'a'");
+    source.ask("begin; insert into t values (2); prepare transaction 'b'; create table later (); select now()");
+    const at = source.ask("select now() at time zone 'UTC'").trim();
+    source.ask('create table last (); select pg_switch_wal()');
+    const locations = backup.locations.replaceAll('@', copy.folder);
+    copy.run(commands.load, { locations }, backup.data);
+    copy.run(['sh', '-c', `cp ${source.data}/pg_wal/0???????????????????????  "$DATA/pg_wal"`]);
+    copy.run(commands.recover, { locations, term: '1', at: `${at.replace(' ', 'T')}Z` });
+    await copy.start();
+    expect(copy.ask("commit prepared 'b'; select sum(n) from t").trim()).toBe('3');
+  });
+});
+
+describe.skipIf(redis.programs().includes(null))('Redis', () => {
+  const fill = (count: number, call: string) => `EVAL "for i = 1, ${count} do redis.call(${call}) end" 0\n`;
+  let server: Server;
+  const contents = () => String(server.run(redisMigration.contents));
+  beforeAll(async () => {
+    server = await Server.create(redis);
+    await server.initialize();
+  });
+  afterAll(() => server?.remove());
+
+  it.for([
+    ['string', 'SETRANGE k 9000000 x\n', 'SETRANGE k 8000000 y\n'],
+    ['list', fill(100_000, "'RPUSH', 'k', i"), 'LSET k 99000 x\n'],
+    ['set', fill(100_000, "'SADD', 'k', 'm' .. i"), 'SREM k m7\nSADD k x\n'],
+    ['hash', fill(100_000, "'HSET', 'k', i, i"), 'HSET k 7 x\n'],
+    ['zset', fill(100_000, "'ZADD', 'k', i, i"), 'ZINCRBY k 0.5 99000\n'],
+    ['stream', fill(100_000, "'XADD', 'k', i .. '-1', 'a', i"), 'XDEL k 99000-1\n'],
+  ])('compares a large %s in pages for a migration, and only counts it for a backup', ([, create, change]) => {
+    server.ask(`FLUSHALL\n${create}`);
+    const [[, state]] = server.survey().filter(([kind]) => kind === 'state');
+    expect(server.count(state)[0]).toEqual({ name: expect.any(String), count: 1, atLeast: 1, exact: true });
+    const before = contents();
+    expect(Number(/used_memory_lua:(\d+)/.exec(server.ask('INFO memory\n'))[1])).toBeLessThan(4e6);
+    expect(contents()).toBe(before);
+    server.ask(change);
+    expect(contents()).not.toBe(before);
+  });
+});
