@@ -235,7 +235,8 @@ export class Oracle {
   }
 
   /** A restore to a point in time has succeeded. Only the end of the log is measured. */
-  restoredFromLog({ password, secret, isVerified, isLatest }) {
+  restoredFromLog({ password, secret, present = secret, isVerified, isLatest }) {
+    if (secret !== present) this.fail('locked-out', `the Secret went from ${present} to ${secret}`);
     if (password !== secret) this.fail('locked-out', `the Secret has ${secret}, not ${password}`);
     if (isVerified && !isLatest) this.fail('false-success', 'it is verified at a time that was not measured');
   }

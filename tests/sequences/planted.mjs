@@ -7,7 +7,7 @@ const KEEPS = '"(move|resize|restore|upgrade)"';
 export const PLANTED = {
   'outdated-secret': bug(
     'a restore takes its Secrets from the base, and its data from the log',
-    after('hasLog', 'password', '(in-place|after-loss)'),
+    after('hasLog', 'password', 'after-loss'),
     ['backup/backup-log.ts', 'await manifestsOfPiece(context, source, backup, destination)', '{ manifests: [] }'],
   ),
   'mixed-branches': bug(

@@ -190,6 +190,8 @@ class HistorySequence {
     const within = window.until - Math.floor(((window.until - window.from) * step.pick) / 120);
     const end = Math.max(...[...windows, ...failovers].map(({ until }) => until));
     const at = isRecent ? this.clock.now() - 1 : isLatest ? end + 1 : within;
+    const isSecretStored = this.keyFile !== undefined && this.isPasswordSaved && isLatest && !this.wasReplaced;
+    const present = inPlace || isSecretStored ? database.secret() : undefined;
     if (!inPlace) await scene.act({ action: 'lose-everything' });
     const options = {
       ...this.choiceFor(at),
@@ -218,7 +220,13 @@ class HistorySequence {
       rows.filter((row) => row <= lastRow),
       at,
     );
-    oracle.restoredFromLog({ password, secret: database.secret(), isVerified: outcome.result?.verified, isLatest });
+    oracle.restoredFromLog({
+      password,
+      secret: database.secret(),
+      present,
+      isVerified: outcome.result?.verified,
+      isLatest,
+    });
     database.observe();
     return outcome;
   }
