@@ -69,7 +69,7 @@ function chosen() {
   if (options.jobs) return generated.map(asJobs);
   // Skipping the seeds that cannot reach a planted bug saves time, and does not change which seed finds it.
   if (bug) {
-    const recorded = generated.filter(({ seed }) => seed === FOUND_AT[options.plant]);
+    const recorded = [FOUND_AT[options.plant] ?? []].flat().map((seed) => draw(seed));
     return [...new Set([...recorded, ...REGRESSIONS, ...generated])].filter(
       (each) => Boolean(each.setup.migrates) === isMigration && bug.needs.test(JSON.stringify(each)),
     );
