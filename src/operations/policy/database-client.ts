@@ -30,7 +30,7 @@ import type { PolicyTarget, ReaderOptions } from './reader.ts';
 import { PolicyReader, readPolicyOf } from './reader.ts';
 import { allMembers } from './sets.ts';
 import type { PolicySnapshot } from './snapshot.ts';
-import { withPartnersOf } from './snapshot.ts';
+import { reportOf, withPartnersOf } from './snapshot.ts';
 
 export interface DatabaseClientOptions extends ReaderOptions {
   readonly client: Client;
@@ -142,12 +142,17 @@ export class DatabaseClient {
     );
   }
 
-  /** What a switchover from `leader` would lose, unless the user allows that. A leader that cannot tell may step down. */
+  /** What a switchover from `leader` would lose, unless the user allows that. A server that is down has lost it already. */
   async lossInSwitchover(target: Target, leader: string): Promise<string | undefined> {
     const { profile, spec } = target.snapshot;
     const { unreplicated } = restartOf(profile?.name);
     if (unreplicated === undefined || spec.allowDataLoss) return undefined;
-    const printed = await this.exec(target, leader, unreplicated).catch(() => '');
+    const printed = await this.exec(target, leader, unreplicated).catch((error: Error) => error);
+    if (printed instanceof Error) {
+      const isDown = reportOf(leader, target.snapshot)?.received == null;
+      if (isDown || spec.allowUnchecked) return undefined;
+      return `it is not known whether a switchover from ${leader} empties unlogged tables: ${shortened(printed.message)}`;
+    }
     const tables = printed.split('\n').filter(Boolean);
     if (tables.length === 0) return undefined;
     return `a switchover from ${leader} empties its unlogged tables: ${listed(tables)}. Make them logged, or allow that with --accept volatile-data or the DataPolicy's rollout.allowDataLoss`;

@@ -101,7 +101,7 @@ function warnOfOtherKeys({ warn }: Context, { backup }: StoredBackup, keyFile: s
   if (now.join() !== before.join())
     warn(
       'next-step',
-      `the backup is encrypted for the keys ${before.join(', ')}, but ${keyFile} has ${now.join(', ')}. A missing key Secret is created from that file, so add any other recipients to it, and remove retired keys`,
+      `the backup is encrypted for the keys ${before.join(', ')}, but ${keyFile} has ${now.join(', ')}. The schedule's key Secret is created from that file unless it exists, so add any other recipients to it, and remove retired keys`,
     );
 }
 
@@ -154,7 +154,7 @@ export async function planRecovery(context: Context, options: RecoverOptions): P
     .then(() => addressOf(jobStoreOf(protectStore ?? source, namespace), namespace))
     .catch(advising('Name one with --protect-store'));
   for (const { name } of all.filter((each) => each !== saved))
-    warn('next-step', `BackupSchedule ${name} is not restored. Apply it again`);
+    warn('next-step', `only one schedule is set up again. Apply BackupSchedule ${name} yourself`);
   const wanted = {
     ...subject,
     store,

@@ -47,7 +47,7 @@ export async function confirmOutcome(run: Run, before: Standing): Promise<void> 
     return whyIncomplete(before, state) ?? null;
   });
   for (const port of unconfirmedPorts(before, state!))
-    run.context.warn('next-step', `${port}. Check that its clients can connect`);
+    run.context.harm('locked-out', `${port}. Check that its clients can connect`);
   warnOfTrouble(run, state!, 'as before this change');
 }
 
