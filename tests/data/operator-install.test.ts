@@ -86,6 +86,29 @@ it('keeps earlier values in an upgrade, and refuses a downgrade or a misspelt va
   expect([spec.replicas, spec.template.spec.containers[0].image]).toEqual([1, 'perdure:0.4.0']);
 });
 
+it('installs its alerts if the cluster has their CRDs', async () => {
+  db = await DataWorld.start();
+  const kinds = ['ServiceMonitor', 'PrometheusRule'];
+  for (const kind of kinds) {
+    const plural = `${kind.toLowerCase()}s`;
+    const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } };
+    await db.apply({
+      apiVersion: 'apiextensions.k8s.io/v1',
+      kind: 'CustomResourceDefinition',
+      metadata: { name: `${plural}.monitoring.coreos.com` },
+      spec: {
+        group: 'monitoring.coreos.com',
+        scope: 'Namespaced',
+        names: { kind, plural },
+        versions: [{ name: 'v1', served: true, storage: true, schema }],
+      },
+    });
+  }
+  await db.pass(1000);
+  await installUnready();
+  expect((await db.settle(listOwned(db.world.client))).map(({ kind }) => kind)).toEqual(expect.arrayContaining(kinds));
+});
+
 it('warns if all replicas share a node', async () => {
   db = await DataWorld.start();
   const node = (await db.settle(db.world.client.list(NODES))).items[0].metadata.name;

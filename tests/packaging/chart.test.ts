@@ -115,12 +115,17 @@ describe.skipIf(helm === undefined)('rendered by Helm', () => {
   });
 
   it.each([
-    [{}, ['ServiceMonitor', 'PrometheusRule']],
+    [{}, ['PrometheusRule', 'ServiceMonitor']],
     [{ metrics: false }, []],
   ])('with the CRDs of the Prometheus Operator and %j, creates %j', (given, kinds) => {
     const apis = ['ServiceMonitor', 'PrometheusRule'].map((kind) => `--api-versions=monitoring.coreos.com/v1/${kind}`);
     const all = rendered(...apis, 'definitions=false', ...Object.entries(given).map((each) => each.join('=')));
-    expect(all.filter(({ apiVersion }) => apiVersion.startsWith('monitoring')).map(({ kind }) => kind)).toEqual(kinds);
+    expect(
+      all
+        .filter(({ apiVersion }) => apiVersion.startsWith('monitoring'))
+        .map(({ kind }) => kind)
+        .sort(),
+    ).toEqual(kinds);
     expect(byName(installed(given, { hasPrometheus: true }))).toEqual(byName(all));
   });
 
