@@ -3,6 +3,7 @@ import type { Client } from '../../client/client.ts';
 import { STATEFUL_SETS } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import type { ActionStatus, DataPolicy } from '../base/data-policy.ts';
+import { isReady } from '../base/facts/pod-facts.ts';
 import type { SetFacts } from '../base/facts/set-facts.ts';
 import { unlessForbidden } from '../base/reads.ts';
 import type { Reason } from '../base/reason.ts';
@@ -149,7 +150,7 @@ export class DatabaseClient {
     if (unreplicated === undefined || spec.allowDataLoss) return undefined;
     const printed = await this.exec(target, leader, unreplicated).catch((error: Error) => error);
     if (printed instanceof Error) {
-      const isDown = reportOf(leader, target.snapshot)?.received == null;
+      const isDown = !target.pods.some((pod) => pod.metadata.name === leader && isReady(pod));
       if (isDown || spec.allowUnchecked) return undefined;
       return `it is not known whether a switchover from ${leader} empties unlogged tables: ${shortened(printed.message)}`;
     }

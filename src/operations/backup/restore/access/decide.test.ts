@@ -12,7 +12,10 @@ const secret = (name: string, texts: Record<string, string>) => ({
 });
 const outline = (name: string, ...keys: string[]) =>
   outlineOf(secret(name, Object.fromEntries(keys.map((key) => [key, 'omitted']))), true);
-const variable = (name: string, key: string, from = 'db') => ({ name, valueFrom: { secretKeyRef: { name: from, key } } });
+const variable = (name: string, key: string, from = 'db') => ({
+  name,
+  valueFrom: { secretKeyRef: { name: from, key } },
+});
 const WHOLE = { envFrom: [{ secretRef: { name: 'db' } }] };
 
 function decide(database: string, container: object, more: object, pod = {}) {
@@ -67,7 +70,10 @@ it('gives all keys of one account the same password', () => {
 it('asks for a user name, and then adds the password', () => {
   const saved = [outline('db', 'POSTGRES_USER', 'POSTGRES_PASSWORD')];
   expect(decide('postgresql', WHOLE, { saved }).required).toEqual([{ name: 'db', keys: ['POSTGRES_USER'] }]);
-  const { values, required } = decide('postgresql', WHOLE, { saved, present: [secret('db', { POSTGRES_USER: 'shop' })] });
+  const { values, required } = decide('postgresql', WHOLE, {
+    saved,
+    present: [secret('db', { POSTGRES_USER: 'shop' })],
+  });
   expect([values.db, required]).toEqual([{ POSTGRES_USER: 'shop', POSTGRES_PASSWORD: 'new-1' }, []]);
 });
 
