@@ -31,7 +31,7 @@ import type { PolicyTarget, ReaderOptions } from './reader.ts';
 import { PolicyReader, readPolicyOf } from './reader.ts';
 import { allMembers } from './sets.ts';
 import type { PolicySnapshot } from './snapshot.ts';
-import { reportOf, withPartnersOf } from './snapshot.ts';
+import { withPartnersOf } from './snapshot.ts';
 
 export interface DatabaseClientOptions extends ReaderOptions {
   readonly client: Client;
