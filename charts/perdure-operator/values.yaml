@@ -22,6 +22,11 @@ webhook:
   failurePolicy: Ignore
   # With Ignore: still deny such a request if its StatefulSet has a DataPolicy.
   failClosedWithPolicy: true
+  port: 9443
+
+# Run the operator in its node's network, for an API server that cannot reach pod addresses, as on EKS with Calico.
+# `webhook.port` must then be free on the nodes, and the namespace must allow such pods.
+hostNetwork: false
 
 # Grow the volumes of StatefulSets that opt in with an annotation. See docs/resize.md.
 growth:

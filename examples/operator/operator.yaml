@@ -209,6 +209,8 @@ kind: ValidatingWebhookConfiguration
 metadata:
   name: perdure-operator
   annotations:
+    # AKS would otherwise edit the namespace selectors, and Helm's next apply would conflict with that.
+    admissions.enforcer/disabled: "true"
     # The operator adds a copy of the webhook with failurePolicy Fail for the StatefulSets that have a DataPolicy.
     perdure.dev/fail-closed: "true"
 webhooks:
@@ -265,7 +267,7 @@ webhooks:
 # Keeps the partition of a StatefulSet with a DataPolicy when a chart sets its own, and marks a pending rollout in the status.
 apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingWebhookConfiguration
-metadata: { name: perdure-operator }
+metadata: { name: perdure-operator, annotations: { admissions.enforcer/disabled: "true" } }
 webhooks:
   - name: partition.perdure.dev
     admissionReviewVersions: [v1]

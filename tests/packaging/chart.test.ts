@@ -86,16 +86,31 @@ describe.skipIf(helm === undefined)('rendered by Helm', () => {
   it('equals what "perdure operator install" applies for the same values', () => {
     const values = {
       ...{ namespaces: ['shop', 'orders'], metrics: true, replicas: 3, priorityClassName: 'high' },
-      ...{ growth: { manifests: true, automatic: true }, webhook: { failurePolicy: 'Fail' } },
+      ...{ growth: { manifests: true, automatic: true }, webhook: { failurePolicy: 'Fail', port: 10260 } },
+      hostNetwork: true,
       scaleUp: { claims: true },
       prometheus: { main: 'http://prometheus:9090', b: 'https://b/prefix' },
     };
     const flags = ['namespaces={shop,orders}', 'metrics=true', 'replicas=3', 'priorityClassName=high'];
     const more = ['growth.manifests=true', 'growth.automatic=true', 'webhook.failurePolicy=Fail', 'definitions=false'];
+    more.push('hostNetwork=true', 'webhook.port=10260');
     more.push('scaleUp.claims=true', 'prometheus.main=http://prometheus:9090', 'prometheus.b=https://b/prefix');
     const named = (all: readonly KubeObject[]) =>
       Object.fromEntries(all.map((each) => [`${each.kind}/${each.metadata.namespace}/${each.metadata.name}`, each]));
     expect(named(installed(values))).toEqual(named(rendered(...flags, ...more)));
+  });
+
+  it("keeps AKS from editing its webhooks, and can use the node's network", () => {
+    const objects = rendered('hostNetwork=true', 'webhook.port=10260');
+    const exempt = objects.filter(({ metadata }) => metadata.annotations?.['admissions.enforcer/disabled'] === 'true');
+    expect(exempt.map(({ kind }) => kind).sort()).toEqual([
+      'MutatingWebhookConfiguration',
+      'ValidatingWebhookConfiguration',
+    ]);
+    expect(objects.find(({ kind }) => kind === 'Deployment').spec.template.spec).toMatchObject({
+      hostNetwork: true,
+      containers: [{ ports: [{ name: 'webhook', containerPort: 10260 }] }],
+    });
   });
 
   it('has the same NetworkPolicy and exclusions as "perdure operator install"', () => {

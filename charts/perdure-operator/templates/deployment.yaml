@@ -12,6 +12,10 @@ kind: Deployment
 metadata: { name: perdure-operator, namespace: {{ quote $.Release.Namespace }} }
 spec:
   replicas: {{ .Values.replicas }}
+  {{- if .Values.hostNetwork }}
+  # A new pod may have no node with a free port until an old one has gone.
+  strategy: { rollingUpdate: { maxSurge: 0, maxUnavailable: 1 } }
+  {{- end }}
   selector: { matchLabels: { app.kubernetes.io/name: perdure-operator } }
   template:
     metadata:
@@ -21,6 +25,10 @@ spec:
       {{- end }}
     spec:
       serviceAccountName: perdure-operator
+      {{- if .Values.hostNetwork }}
+      hostNetwork: true
+      dnsPolicy: ClusterFirstWithHostNet
+      {{- end }}
       {{- with .Values.priorityClassName }}
       priorityClassName: {{ quote . }}
       {{- end }}
@@ -33,9 +41,9 @@ spec:
           labelSelector: { matchLabels: { app.kubernetes.io/name: perdure-operator } }
       containers:
         - name: operator
-          command: [perdure, operator, --webhook, "9443", --job-image, {{ include "perdure.image" . }}{{ if include "perdure.metrics" . }}, --metrics, "8080"{{ end }}{{ range $name, $url := .Values.prometheus }}, --prometheus, {{ printf "%s=%s" $name $url | quote }}{{ end }}]
+          command: [perdure, operator, --webhook, {{ quote .Values.webhook.port }}, --job-image, {{ include "perdure.image" . }}{{ if include "perdure.metrics" . }}, --metrics, "8080"{{ end }}{{ range $name, $url := .Values.prometheus }}, --prometheus, {{ printf "%s=%s" $name $url | quote }}{{ end }}]
           ports:
-            - { name: webhook, containerPort: 9443 }
+            - { name: webhook, containerPort: {{ .Values.webhook.port }} }
             {{- if include "perdure.metrics" . }}
             - { name: metrics, containerPort: 8080 }
             {{- end }}

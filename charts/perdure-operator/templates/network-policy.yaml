@@ -6,7 +6,7 @@ spec:
   podSelector: { matchLabels: { app.kubernetes.io/name: perdure-operator } }
   policyTypes: [Ingress, Egress]
   ingress:
-    - { ports: [{ port: 9443 }]{{ with .Values.networkPolicy.webhookFrom }}, from: {{ toJson . }}{{ end }} }
+    - { ports: [{ port: {{ .Values.webhook.port }} }]{{ with .Values.networkPolicy.webhookFrom }}, from: {{ toJson . }}{{ end }} }
     {{- if include "perdure.metrics" . }}
     - { ports: [{ port: 8080 }]{{ with .Values.networkPolicy.metricsFrom }}, from: {{ toJson . }}{{ end }} }
     {{- end }}

@@ -11,6 +11,8 @@ kind: ValidatingWebhookConfiguration
 metadata:
   name: perdure-operator
   annotations:
+    # AKS would otherwise edit the namespace selectors, and Helm's next apply would conflict with that.
+    admissions.enforcer/disabled: "true"
     # The operator adds a copy of the webhook with failurePolicy Fail for the StatefulSets that have a DataPolicy.
     perdure.dev/fail-closed: {{ quote .Values.webhook.failClosedWithPolicy }}
 webhooks:
@@ -65,7 +67,7 @@ webhooks:
 # Keeps the partition of a StatefulSet with a DataPolicy when a chart sets its own, and marks a pending rollout in the status.
 apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingWebhookConfiguration
-metadata: { name: perdure-operator }
+metadata: { name: perdure-operator, annotations: { admissions.enforcer/disabled: "true" } }
 webhooks:
   - name: partition.perdure.dev
     admissionReviewVersions: [v1]

@@ -9,6 +9,11 @@ export interface Listed {
   readonly files: readonly string[];
 }
 
+const adviceFor = (error: string): string =>
+  /BlobArchived|InvalidObjectState/.test(error)
+    ? `Fetch its ${DESCRIPTION} from the archive tier, and keep those files out of your lifecycle rules`
+    : 'If that lasts, repair or delete it';
+
 /** Lists the complete backups in a store. With `set`, lists only the backups of StatefulSets with that name. */
 export async function backupsIn(store: BackupStore, set?: string): Promise<readonly Listed[]> {
   return (await readBackups(store, await store.list(set ?? ''), set)).found;
@@ -29,7 +34,7 @@ export async function readBackups(store: BackupStore, listing: Listing, set: str
     const backup = await describedIn(store, name).catch(({ message }: Error) => {
       // Without manifests either, the entry may be none of Perdure's.
       if (has('manifests.yaml'))
-        errors.push(`${store.address(name)} cannot be read (${message}). If that lasts, repair or delete it`);
+        errors.push(`${store.address(name)} cannot be read (${message}). ${adviceFor(message)}`);
     });
     // Skip an entry whose name differs from the name in its description. Such an entry is a copy that the user made.
     if (backup?.metadata.name !== name) continue;
@@ -60,6 +65,16 @@ export async function hasItsSize(store: BackupStore, backup: Backup): Promise<bo
     if (part === null || !(await hasItsSize(store, part))) return false;
   }
   return true;
+}
+
+/** Whether a backup's largest file is in an archive tier. Lifecycle rules may leave small files where they are. */
+export async function isArchived(store: BackupStore, backup: Backup): Promise<boolean> {
+  if (store.isArchived === undefined) return false;
+  for (const each of (await workloadsIn(store, backup)) ?? []) {
+    const [largest] = dataFilesOf(each).toSorted((a, b) => b.bytes - a.bytes);
+    if (largest && (await store.isArchived(each.metadata.name, storedName(each, largest.file)))) return true;
+  }
+  return false;
 }
 
 /** Deletes the parts of an application's backup. */

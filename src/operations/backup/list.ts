@@ -1,6 +1,6 @@
 import { parseTime } from '../../base/time.ts';
 import { verifiedAtOf } from '../base/verified.ts';
-import { backupsIn, hasItsSize, readBackups } from './catalog.ts';
+import { backupsIn, hasItsSize, isArchived, readBackups } from './catalog.ts';
 import { type Backup, withoutObjects } from './format.ts';
 import { type BackupHistory, hasSameSource, historiesOf, RECENT_PIECES, readReaches } from './history/histories.ts';
 import type { SetOfLog } from './log-pieces.ts';
@@ -14,8 +14,9 @@ import { type BackupStore, openStore } from './stores/index.ts';
  * - `Unproven`: neither was confirmed, as in backup format 1.
  * - `TestFailed`: the latest restore test failed.
  * - `Damaged`: a file is missing, or no longer has the size that was written.
+ * - `Archived`: its data is in an archive tier, and must be fetched from there before a restore.
  */
-export type BackupState = 'Verified' | 'Stored' | 'Unproven' | 'TestFailed' | 'Damaged';
+export type BackupState = 'Verified' | 'Stored' | 'Unproven' | 'TestFailed' | 'Damaged' | 'Archived';
 
 export interface ListedBackup extends Backup {
   readonly path: string;
@@ -31,10 +32,11 @@ export interface ListedBackup extends Backup {
   readonly logBrokenAt?: string;
 }
 
-function stateOf(backup: Backup, isWhole: boolean): BackupState {
+async function stateOf(store: BackupStore, backup: Backup): Promise<BackupState> {
   const { status } = backup;
-  if (!isWhole) return 'Damaged';
+  if (!(await hasItsSize(store, backup))) return 'Damaged';
   if (status.testFailedAt !== undefined) return 'TestFailed';
+  if (await isArchived(store, backup)) return 'Archived';
   if (verifiedAtOf(status) !== undefined) return 'Verified';
   return hasPassed(backup) ? 'Stored' : 'Unproven';
 }
@@ -81,7 +83,7 @@ export async function listStore(address: string | BackupStore): Promise<{
     if (reach !== undefined) seen.add(log);
     listed.push({
       path: store.address(backup.metadata.name),
-      state: stateOf(backup, await hasItsSize(store, backup)),
+      state: await stateOf(store, backup),
       ...(larger && { shrunkSince: larger.metadata.name }),
       ...(logUntil && { logUntil }),
       ...(brokenAt && { logBrokenAt: store.address(brokenAt) }),

@@ -25,7 +25,7 @@ export interface Attempt {
 }
 
 /** Why an account must not be tried, or why no password opens it. */
-export type Restriction = 'lockable' | 'local' | 'expired';
+export type Restriction = 'lockable' | 'delayed' | 'local' | 'expired';
 
 export interface ClientDriver {
   readonly port: number;

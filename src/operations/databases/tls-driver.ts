@@ -8,6 +8,8 @@ export interface TlsDriver {
   negotiate?(socket: Duplex): Promise<void>;
   /** Makes the server read its certificate and key again, without dropping a client. */
   reload?(session: Session, member: Peer): Promise<unknown>;
+  /** The error with which `reload` refuses to put an edit of the configuration into effect. */
+  readonly stagedEdit?: RegExp;
 }
 
 /** Reads exactly this many bytes. */

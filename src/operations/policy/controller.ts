@@ -28,6 +28,7 @@ import { prometheusClient } from './analysis/prometheus.ts';
 import { cachedReads } from './cached-reads.ts';
 import { renewedPods } from './certificates/decide.ts';
 import { RecentCertificates } from './certificates/recent.ts';
+import { whyEditIsStaged } from './certificates/staged-edit.ts';
 import { whyContested, whyMixed } from './conflicts.ts';
 import { DatabaseClient, type DatabaseClientOptions } from './database-client.ts';
 import { decide, needsAnswers } from './decide.ts';
@@ -363,7 +364,10 @@ export class DataPolicies {
     const isOverridden = permit?.reason === 'LetGo';
     if (permit === undefined || !(restarts || isOverridden)) return draft;
     const { member, reason } = permit;
-    const unsafe = restarts ? await whyRestartUnsafe(this.#database, found, member, reason === 'Update') : null;
+    const isRenewal = restarts && draft.why?.reason === 'RestartingForCertificate';
+    const unsafe =
+      (isRenewal ? await whyEditIsStaged(this.#database, found, member) : null) ??
+      (restarts ? await whyRestartUnsafe(this.#database, found, member, reason === 'Update') : null);
     const begun = unsafe
       ? undefined
       : await beginRestart(this.#actions, found, member, { isOverridden, pausesWrites: true });

@@ -63,7 +63,7 @@ function trustOf(cloud: Cloud, identity: string, namespace: string, name: string
   if (cloud === 'azure') return `give the managed identity a federated credential for ${subject}`;
   if (cloud === 's3')
     return identity === BY_NAME
-      ? `create an EKS Pod Identity association of the role with ServiceAccount ${name} in namespace ${namespace}`
+      ? `create an EKS Pod Identity association of the role with ServiceAccount ${name} in namespace ${namespace}. The role must trust pods.eks.amazonaws.com for sts:AssumeRole and sts:TagSession, and the cluster needs the add-on eks-pod-identity-agent`
       : `in the role's trust policy, allow sts:AssumeRoleWithWebIdentity for ${subject}`;
   return identity === BY_NAME
     ? `grant that role to principal://iam.googleapis.com/projects/PROJECT_NUMBER/locations/global/workloadIdentityPools/PROJECT_ID.svc.id.goog/subject/ns/${namespace}/sa/${name}`

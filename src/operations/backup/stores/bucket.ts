@@ -39,6 +39,8 @@ export interface Head {
   readonly tag: string | undefined;
   /** The ID of the upload that created the object. */
   readonly upload?: string | undefined;
+  /** The object is in an archive tier, and cannot be read until it has been fetched from there. */
+  readonly isArchived?: boolean;
 }
 
 /** Where a broken download continues. The request fails if the object no longer has this tag. */

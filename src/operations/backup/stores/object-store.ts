@@ -105,6 +105,10 @@ export class ObjectStore implements BackupStore {
     return bytes;
   }
 
+  async isArchived(name: string, file: string): Promise<boolean> {
+    return (await this.#bucket.head({ key: this.#key(name, file) })).isArchived === true;
+  }
+
   async begin(name: string): Promise<Draft> {
     const written: string[] = [];
     let mayBeDescribed = false;

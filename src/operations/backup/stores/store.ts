@@ -53,6 +53,8 @@ export interface BackupStore {
   read(name: string, file: string): AsyncIterable<Buffer>;
   /** In bytes. */
   sizeOf(name: string, file: string): Promise<number>;
+  /** Whether a file is in an archive tier, where it cannot be read. */
+  isArchived?(name: string, file: string): Promise<boolean>;
   begin(name: string): Promise<Draft>;
   /** Writes a small file of a complete backup. Atomic: any old text stays until the new one is stored. */
   replace(name: string, file: string, text: string): Promise<void>;

@@ -121,10 +121,15 @@ export function scaleUpBy(membership: Membership): ScaleUpDriver {
     }
     const settings = initialCluster(listFor(identity.name, entry, found.entries));
     const own = await membership.progress(session, peer).catch((error: Error) => error);
-    if (own instanceof Error || own.id !== entry.id) return { ...waitingFor(WHY.EtcdNotStarted({ member })), settings };
-    if (own.applied + session.maxLag < found.committed) return waitingFor(joining.NewMemberCatchingUp({ member }));
-    await membership.promote(session, found.leader, entry.id);
-    return { ...waitingFor(joining.GivingVote({ member })), settings: IDLE };
+    // A learner refuses logins, so it may not tell its progress. It has a name once it has started.
+    const hasStarted = own instanceof Error ? entry.name !== '' : own.id === entry.id;
+    if (!hasStarted) return { ...waitingFor(WHY.EtcdNotStarted({ member })), settings };
+    const catchingUp = waitingFor(joining.NewMemberCatchingUp({ member }));
+    if (!(own instanceof Error) && own.applied + session.maxLag < found.committed) return catchingUp;
+    return membership.promote(session, found.leader, entry.id).then(
+      () => ({ ...waitingFor(joining.GivingVote({ member })), settings: IDLE }),
+      (error: Error) => (/in sync with leader/.test(error.message) ? catchingUp : Promise.reject(error)),
+    );
   };
 
   const cancelJoin: ScaleUpAction = async (session, { member, state }) => {

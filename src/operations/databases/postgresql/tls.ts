@@ -19,5 +19,6 @@ export const TLS: TlsDriver = {
     socket.write(SSL_REQUEST);
     if ((await readBytes(socket, 1)).toString() !== 'S') throw new Error('the server does not offer TLS');
   },
+  stagedEdit: /was edited since the last reload/,
   reload: (session, member) => session.exec(member, psql(RELOAD)),
 };

@@ -15,7 +15,8 @@ import { binding, serviceAccount } from './rbac.ts';
 import { scaleUpPermissions, scaleUpRules } from './scale-up.ts';
 import { type OperatorValues, prometheusWords, scopeFor, servesAll } from './values.ts';
 
-const WEBHOOK_PORT = 9443;
+/** On the host's network, a new pod may have no node with a free port until an old one has gone. */
+const WITHOUT_SURGE = { rollingUpdate: { maxSurge: 0, maxUnavailable: 1 } };
 const EXCLUSION = 'perdure-operator-excluded';
 /** Every pod has 64 MiB there. An emptyDir would make a plain `kubectl drain` refuse the operator's node. */
 const SCRATCH = '/dev/shm';
@@ -35,7 +36,7 @@ function podTemplate({ metadata, spec }: KubeObject, { image, values, packageRef
   const [container] = spec.containers;
   const isLoaded = packageReference !== undefined;
   const words = [
-    ...['perdure', 'operator', '--webhook', String(WEBHOOK_PORT), '--job-image', image],
+    ...['perdure', 'operator', '--webhook', String(values.webhook.port), '--job-image', image],
     ...(metrics ? ['--metrics', String(METRICS_PORT)] : []),
     ...prometheusWords(values).flatMap((word) => ['--prometheus', word]),
     ...(isLoaded ? ['--job-package', packageReference] : []),
@@ -47,11 +48,15 @@ function podTemplate({ metadata, spec }: KubeObject, { image, values, packageRef
     spec: {
       ...common,
       securityContext: podSecurityContext,
+      ...(values.hostNetwork && { hostNetwork: true, dnsPolicy: 'ClusterFirstWithHostNet' }),
       ...Object.fromEntries(placement.filter(([, value]) => Object.keys(value).length > 0)),
       containers: [
         {
           ...{ ...container, image, resources, command: containerCommand(words, packageReference) },
-          ports: [...container.ports, ...(metrics ? [{ name: 'metrics', containerPort: METRICS_PORT }] : [])],
+          ports: [
+            { name: 'webhook', containerPort: values.webhook.port },
+            ...(metrics ? [{ name: 'metrics', containerPort: METRICS_PORT }] : []),
+          ],
           ...(isLoaded && { env: [{ name: 'TMPDIR', value: SCRATCH }] }),
         },
       ],
@@ -97,7 +102,7 @@ function networkPolicy({ namespace, values }: OperatorSetup): KubeObject {
     spec: {
       podSelector: { matchLabels: { 'app.kubernetes.io/name': WEBHOOK } },
       policyTypes: ['Ingress', 'Egress'],
-      ingress: [allow(WEBHOOK_PORT, webhookFrom), ...(values.metrics ? [allow(METRICS_PORT, metricsFrom)] : [])],
+      ingress: [allow(values.webhook.port, webhookFrom), ...(values.metrics ? [allow(METRICS_PORT, metricsFrom)] : [])],
       egress: [egressTo.length > 0 ? { to: egressTo } : {}],
     },
   };
@@ -134,12 +139,17 @@ function adapted(object: KubeObject, setup: OperatorSetup): readonly KubeObject[
         {
           ...object,
           metadata,
-          spec: { ...spec, replicas: values.replicas, template: podTemplate(spec.template, setup) },
+          spec: {
+            ...spec,
+            ...(values.hostNetwork && { strategy: WITHOUT_SURGE }),
+            replicas: values.replicas,
+            template: podTemplate(spec.template, setup),
+          },
         },
       ];
     case 'ValidatingWebhookConfiguration': {
       const { failurePolicy, failClosedWithPolicy } = values.webhook;
-      const annotations = { [FAIL_CLOSED_ANNOTATION]: String(failClosedWithPolicy) };
+      const annotations = { ...metadata.annotations, [FAIL_CLOSED_ANNOTATION]: String(failClosedWithPolicy) };
       const all = webhooks.map((each: Webhook) => ({
         ...scoped(each, setup),
         ...(each.name !== WORKLOADS_WEBHOOK && { failurePolicy }),

@@ -17,7 +17,12 @@ export interface OperatorValues {
     readonly egressTo: readonly object[];
   };
   readonly definitions: boolean;
-  readonly webhook: { readonly failurePolicy: 'Ignore' | 'Fail'; readonly failClosedWithPolicy: boolean };
+  readonly webhook: {
+    readonly failurePolicy: 'Ignore' | 'Fail';
+    readonly failClosedWithPolicy: boolean;
+    readonly port: number;
+  };
+  readonly hostNetwork: boolean;
   readonly growth: { readonly manifests: boolean; readonly automatic: boolean };
   readonly scaleUp: { readonly claims: boolean; readonly settings: boolean };
   readonly prometheus: PrometheusServers;

@@ -8,6 +8,8 @@ export interface Prober {
   readonly session: Session;
   readonly driver: ClientDriver;
   readonly from: Peer;
+  /** The server would delay later connections after a failed login. */
+  readonly isDelayed?: boolean;
 }
 
 export interface Address {
@@ -19,6 +21,8 @@ export interface Address {
 export type Verdict =
   | { readonly kind: 'served'; readonly readOnly?: string }
   | { readonly kind: 'unknown' | 'unreachable' | 'rejected' | 'error'; readonly message: string };
+
+export const DELAYED: Verdict = { kind: 'unknown', message: 'the server delays connections after failed logins' };
 
 const NETWORK =
   /connection refused|timed out|timeout expired|deadline exceeded|i\/o timeout|no route to host|unreachable|no such host|can't connect to|closed the connection unexpectedly|lost connection to/i;
@@ -48,8 +52,10 @@ export const logIn = ({ session, driver, from }: Prober, attempt: Attempt): Prom
   );
 
 /** Connects without a real account. */
-export const greet = (prober: Prober, address: Address): Promise<Verdict> =>
-  logIn(prober, { ...address, user: prober.driver.mayBeOpen ? '' : PROBE_USER, password: '', database: '' });
+export const greet = async (prober: Prober, address: Address): Promise<Verdict> =>
+  prober.isDelayed
+    ? DELAYED
+    : logIn(prober, { ...address, user: prober.driver.mayBeOpen ? '' : PROBE_USER, password: '', database: '' });
 
 export function connectResult(verdict: Verdict): Result {
   if (verdict.kind === 'unknown') return notTried(verdict.message);

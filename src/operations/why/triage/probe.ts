@@ -46,7 +46,7 @@ function usedCurrentPassword({ session, logins }: Target, { pod, container }: Pe
 /** A member that has rejected Perdure's query is not asked again, because that would be another failed login. */
 async function accountFacts(target: Target, { session, driver, from }: Prober, world: World): Promise<AccountFacts> {
   const silent = reportOf(target, from)?.silent;
-  const isNeeded = target.logins.length > 0 || target.clients.some(({ login }) => login);
+  const isNeeded = driver.needsHandshake || target.logins.length > 0 || target.clients.some(({ login }) => login);
   const restrictions =
     driver.restrictions === undefined || silent !== undefined || !isNeeded
       ? undefined
@@ -99,8 +99,8 @@ export async function probe(
   );
   const steps = own.flatMap((each) => each.steps);
   if (driver === undefined) return { steps, counted: [] };
-  const prober = { session, driver, from };
-  const facts = await accountFacts(target, prober, world);
+  const facts = await accountFacts(target, { session, driver, from }, world);
+  const prober = { session, driver, from, isDelayed: isRestricted(facts.restrictions ?? '', 'delayed', '*') };
   const isTroubled = !members.every(({ ready }) => ready) || assessData(target.data).health !== 'healthy';
   const [client, ...peers] = await Promise.all([
     tryAsClient(

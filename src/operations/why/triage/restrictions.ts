@@ -1,6 +1,6 @@
 // Decides which accounts must not be tried, because a failed login could lock them or would prove nothing.
 import type { ClientDriver, Restriction } from '../../databases/client-driver.ts';
-import type { Verdict } from './attempts.ts';
+import { DELAYED, type Verdict } from './attempts.ts';
 import type { Login } from './logins.ts';
 
 export interface AccountFacts {
@@ -28,6 +28,7 @@ export function excuseFor(
       : { kind: 'rejected', message };
   }
   const has = (restriction: Restriction): boolean => isRestricted(restrictions, restriction, user);
+  if (has('delayed')) return DELAYED;
   if (has('lockable')) return { kind: 'unknown', message: 'failed logins can lock the account' };
   if (has('local') && !isClients)
     return { kind: 'unknown', message: 'the account is only for certain hosts or certificates' };

@@ -140,6 +140,7 @@ describe('as a client', () => {
 
   it.each([
     ['the account can be locked', { restrictions: 'lockable *\n' }],
+    ['failed logins delay later ones', { restrictions: 'delayed *\n' }],
     ['the server cannot say whether it can', { members: [{ role: null, silent: 'no response' }] }],
     ['nothing may be read or run', { isForbidden: true }],
   ])('sends no password if %s', async (_, scene) => {

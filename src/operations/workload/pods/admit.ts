@@ -7,7 +7,7 @@ import { isDone } from '../../base/facts/pod-facts.ts';
 import type { Pod, StatefulSet } from '../../base/observed.ts';
 import { helperAnnotations } from './helper-pod.ts';
 import { helperLabels, selectorsIn } from './labels.ts';
-import { withoutMarks } from './marks.ts';
+import { forAutopilot, withoutMarks } from './marks.ts';
 import { forOpenShift, hasCreatorsConstraint, underDefaultConstraint, violatesConstraints } from './openshift.ts';
 
 /** Whether authorization, validation or admission refused a request. */
@@ -51,7 +51,7 @@ async function tryPod({ client }: Context, namespace: string, pod: KubeObject): 
     const second = await dryRun(adapted);
     return second instanceof StatusError ? second : adapted;
   }
-  if (!(await hasCreatorsConstraint(client, answer))) return pod;
+  if (!(await hasCreatorsConstraint(client, answer))) return forAutopilot(pod, answer);
   const restricted = underDefaultConstraint(pod);
   return (await dryRun(restricted)) instanceof StatusError ? pod : restricted;
 }

@@ -14,10 +14,8 @@ const NATIVE_PROXY = {
   'config.alpha.linkerd.io/proxy-enable-native-sidecar': 'true',
   'config.beta.linkerd.io/proxy-enable-native-sidecar': 'true',
 };
-const NO_DISRUPTION = {
-  'karpenter.sh/do-not-disrupt': 'true',
-  'cluster-autoscaler.kubernetes.io/safe-to-evict': 'false',
-};
+const SAFE_TO_EVICT = 'cluster-autoscaler.kubernetes.io/safe-to-evict';
+const NO_DISRUPTION = { 'karpenter.sh/do-not-disrupt': 'true', [SAFE_TO_EVICT]: 'false' };
 const ALL: Labels = { ...NO_PROXY, ...NATIVE_PROXY, ...NO_DISRUPTION };
 
 /**
@@ -46,3 +44,15 @@ export const withoutMarks = ({ metadata, ...pod }: KubeObject): KubeObject => ({
   ...pod,
   metadata: { ...metadata, labels: unmarked(metadata.labels), annotations: unmarked(metadata.annotations) },
 });
+
+/**
+ * GKE Autopilot answers `safe-to-evict: "false"` with an affinity for nodes of its own, which the member's node is not.
+ * Returns the pod without that mark if `admitted`, the result of its dry run, has gained such an affinity.
+ */
+export function forAutopilot(pod: KubeObject, admitted: KubeObject): KubeObject {
+  const isExtended = ({ spec }: KubeObject): boolean =>
+    JSON.stringify(spec?.affinity ?? {}).includes('cloud.google.com/extended-duration-pods');
+  if (isExtended(pod) || !isExtended(admitted)) return pod;
+  const { [SAFE_TO_EVICT]: _, ...annotations } = pod.metadata.annotations ?? {};
+  return { ...pod, metadata: { ...pod.metadata, annotations } };
+}

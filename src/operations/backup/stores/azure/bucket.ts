@@ -50,6 +50,10 @@ const md5Of = (body: Buffer | string): Buffer => createHash('md5').update(body).
 const blockId = ({ number, md5 }: Pick<Part, 'number' | 'md5'>): string =>
   btoa(`${String(number).padStart(6, '0')}-${md5}`);
 
+/** An account with a hierarchical namespace lists its directories as empty blobs. */
+const isDirectory = ({ metadata }: { readonly metadata?: Record<string, string> }): boolean =>
+  metadata?.hdi_isfolder === 'true';
+
 const onlyCreate = (upload: string) => ({ metadata: { upload }, conditions: { ifNoneMatch: '*' } });
 
 /** A container of Azure Blob Storage. */
@@ -60,6 +64,7 @@ export class AzureBucket implements Bucket {
   readonly #call: Call;
   readonly #sign: SignUrl;
   readonly #ca: string | undefined;
+  #hasDirectories = false;
 
   private constructor(address: string, container: ContainerClient, call: Call, sign: SignUrl, ca: string | undefined) {
     this.address = address;
@@ -87,8 +92,11 @@ export class AzureBucket implements Bucket {
   #list(prefix: string, includeVersions: boolean, token?: string, most?: number) {
     const paging = { ...(token && { continuationToken: token }), ...(most && { maxPageSize: most }) };
     return this.#call(prefix, async () => {
-      for await (const page of this.#container.listBlobsFlat({ prefix, includeVersions }).byPage(paging))
-        return { blobs: page.segment.blobItems, next: page.continuationToken };
+      const pages = this.#container.listBlobsFlat({ prefix, includeVersions, includeMetadata: true }).byPage(paging);
+      for await (const { segment, continuationToken } of pages) {
+        this.#hasDirectories ||= segment.blobItems.some(isDirectory);
+        return { blobs: segment.blobItems.filter((each) => !isDirectory(each)), next: continuationToken };
+      }
       throw new Error('the listing has no page');
     });
   }
@@ -111,8 +119,10 @@ export class AzureBucket implements Bucket {
   }
 
   async head(object: ObjectId): Promise<Head> {
-    const { contentLength, etag, metadata } = await this.#call(object.key, () => this.#blob(object).getProperties());
-    return { bytes: contentLength, tag: etag, upload: metadata?.upload };
+    const { contentLength, etag, metadata, accessTier } = await this.#call(object.key, () =>
+      this.#blob(object).getProperties(),
+    );
+    return { bytes: contentLength, tag: etag, upload: metadata?.upload, isArchived: accessTier === 'Archive' };
   }
 
   async get(object: ObjectId, resume?: Resume): Promise<Download> {
@@ -158,6 +168,11 @@ export class AzureBucket implements Bucket {
 
   async delete(key: string): Promise<void> {
     await this.#call(key, () => this.#blob({ key }).delete());
+    // Azure refuses to delete a directory that is not empty.
+    if (this.#hasDirectories && key.includes('/'))
+      await this.#blob({ key: key.slice(0, key.lastIndexOf('/')) })
+        .delete()
+        .catch(() => {});
   }
 
   async signRange(object: ObjectId, range: Range): Promise<SignedRequest> {

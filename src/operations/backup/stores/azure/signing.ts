@@ -44,6 +44,8 @@ export function urlSigner(
       blobName: key,
       ...(version && { versionId: version }),
       permissions: BlobSASPermissions.parse(permission),
+      // An account's expiration policy requires a start. It is in the past, because clocks differ.
+      startsOn: new Date(now - VALID_MS),
       expiresOn: new Date(now + VALID_MS),
     };
     const sas =

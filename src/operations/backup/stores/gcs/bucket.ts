@@ -82,7 +82,7 @@ export class GcsBucket implements Bucket {
 
   /** @throws OperationError if there are no credentials */
   static async open(name: string, env: Environment, timing: Timing): Promise<GcsBucket> {
-    return new GcsBucket(name, env, timing, await googleTokens(`gs://${name}`, env, caIn(env)));
+    return new GcsBucket(name, env, timing, await googleTokens(`gs://${name}`, env, caIn(env), timing.clock));
   }
 
   #url({ key, version }: ObjectId, query: Query = {}): string {

@@ -1,6 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
+import { type Clock, sleep } from '../../../../base/clock.ts';
 import { parsedObject } from '../../../../base/json.ts';
 import type { Environment } from '../../../../client/http-proxy-url.ts';
 import { OperationError } from '../../../base/context.ts';
@@ -34,14 +35,32 @@ async function clientFor(env: Environment, ca: string | undefined) {
   return client;
 }
 
+const METADATA_WAIT_MS = 30_000;
+const METADATA_RETRY_MS = 2000;
+
+/** GKE's metadata server needs some seconds before it knows a new pod. */
+export async function firstFromMetadataServer(tokens: Tokens, clock: Clock): Promise<string> {
+  for (const end = clock.monotonic() + METADATA_WAIT_MS; ; await sleep(clock, METADATA_RETRY_MS))
+    try {
+      return await tokens();
+    } catch (error) {
+      if (clock.monotonic() >= end) throw error;
+    }
+}
+
 /** @throws OperationError if there are no credentials, or Google refuses them */
-export async function googleTokens(address: string, env: Environment, ca: string | undefined): Promise<Tokens> {
+export async function googleTokens(
+  address: string,
+  env: Environment,
+  ca: string | undefined,
+  clock: Clock,
+): Promise<Tokens> {
   const { GOOGLE_ACCESS_TOKEN: given } = env;
   if (given) return async () => given.trim();
   try {
     const client = await clientFor(env, ca);
     const tokens = async (): Promise<string> => (await client.getAccessToken()).token ?? '';
-    await tokens();
+    await (credentialsFile(env) === undefined ? firstFromMetadataServer(tokens, clock) : tokens());
     return tokens;
   } catch (error) {
     throw new OperationError(

@@ -97,7 +97,10 @@ export class S3Bucket implements Bucket {
 
   async head(object: ObjectId): Promise<Head> {
     const found = await this.#s3.call(object.key, (client) => client.send(new HeadObjectCommand(this.#input(object))));
-    return { bytes: found.ContentLength, tag: found.ETag, upload: found.Metadata?.upload };
+    const isInArchive =
+      ['GLACIER', 'DEEP_ARCHIVE'].includes(found.StorageClass ?? '') || found.ArchiveStatus !== undefined;
+    const isArchived = isInArchive && !found.Restore?.includes('ongoing-request="false"');
+    return { bytes: found.ContentLength, tag: found.ETag, upload: found.Metadata?.upload, isArchived };
   }
 
   async get(object: ObjectId, resume?: Resume): Promise<Download> {

@@ -10,7 +10,9 @@ report bounded "$(command -v "$1" || echo mysql)" --no-defaults --protocol=tcp -
 
 const LOCKABLE: Readonly<Record<Flavor, string>> = {
   mariadb: "SELECT 'lockable *' FROM DUAL WHERE @@max_password_errors < 4294967295",
-  mysql: "SELECT CONCAT('lockable ', user) FROM mysql.user WHERE user_attributes LIKE '%Password_locking%'",
+  // Connection Control, as a plugin or a component, also counts the failures of unknown accounts.
+  mysql: `SELECT CONCAT('lockable ', user) FROM mysql.user WHERE user_attributes LIKE '%Password_locking%';
+SELECT 'delayed *' FROM performance_schema.global_variables WHERE variable_name LIKE '%connection_control_failed_connections_threshold' AND variable_value > 0`,
 };
 const RESTRICTIONS = `SELECT CONCAT('lockable ', user) FROM mysql.user WHERE plugin REGEXP 'pam|ldap|gssapi|kerberos';
 SELECT CONCAT('local ', user) FROM mysql.user GROUP BY user HAVING SUM(INSTR(host, '%') + INSTR(host, '/') > 0 AND ssl_type IN ('', 'ANY')) = 0`;

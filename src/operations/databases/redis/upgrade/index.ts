@@ -17,6 +17,11 @@ const RDB_VERSIONS: Readonly<Record<string, readonly (readonly [string, number])
   ],
 };
 
+/** The last series whose RDB version is known. Any later one may have raised it, as Redis 8.6 did. */
+const KNOWN_UNTIL: Readonly<Record<string, string>> = { Redis: '8.4', Valkey: '9.0' };
+
+const seriesOf = ({ version }: Release): string => version.split('.').slice(0, 2).join('.');
+
 const productOf = ({ image }: Release): string | undefined =>
   Object.keys(RDB_VERSIONS).find((product) => imageName(image).name.includes(product.toLowerCase()));
 
@@ -30,6 +35,12 @@ function whyUnreadable(from: Release, to: Release): string | undefined {
   // Valkey was forked from Redis 7.2: https://valkey.io/topics/migration/
   if (productOf(from) === 'Redis' && productOf(to) === 'Valkey' && compare(from.version, '7.4') >= 0)
     return `Valkey reads the files of Redis only up to 7.2, and this is Redis ${from.version}. ${advice}`;
+  const isUnknownStepBack =
+    productOf(from) === productOf(to) &&
+    to.version.includes('.') &&
+    compare(seriesOf(from), KNOWN_UNTIL[productOf(from)!]!) > 0 &&
+    compare(seriesOf(from), seriesOf(to)) > 0;
+  if (isUnknownStepBack) return `${to.image} may not read the files of ${productOf(from)} ${from.version}. ${advice}`;
   return has > reads ? `${to.image} cannot read the files of ${productOf(from)} ${from.version}. ${advice}` : undefined;
 }
 
