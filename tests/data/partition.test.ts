@@ -81,3 +81,27 @@ it('marks the StatefulSet as Reconciling in the first status that reports a pend
   await db.settled(2);
   expect((await set()).status.conditions ?? []).toEqual([]);
 });
+
+/** What `kubectl rollout status`, Helm 3 and Argo CD take for a finished rollout. */
+const looksComplete = ({ metadata, spec, status }): boolean =>
+  status.observedGeneration === metadata.generation &&
+  (status.readyReplicas ?? 0) >= spec.replicas &&
+  (status.updatedReplicas ?? 0) >= spec.replicas - spec.updateStrategy.rollingUpdate.partition;
+
+it('looks complete to a pipeline only once every member runs the new template', async () => {
+  db = await DataWorld.start({ guard: true, policy: { rollout: { pauseBeforeLeader: true } } });
+  const early: unknown[] = [];
+  db.world.journal.on((entry) => {
+    if (entry.kind !== 'write' || entry.event.key !== 'apps/statefulsets/default/db') return;
+    const live = db.world.history.now(entry.event.key)!;
+    if (looksComplete(live) && live.status.updatedReplicas !== 3) early.push(live.status);
+  });
+  await db.setImage(2);
+  await db.phase('Held');
+  const held = await set();
+  await db.pass(600_000);
+  expect((await set()).metadata.resourceVersion).toBe(held.metadata.resourceVersion);
+  await db.configure({ rollout: { pauseBeforeLeader: false } });
+  await db.settled(2);
+  expect([early, looksComplete(await set())]).toEqual([[], true]);
+});

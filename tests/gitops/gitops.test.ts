@@ -64,8 +64,7 @@ describe('a StatefulSet and its DataPolicy', () => {
     expect(new Set(written.map((live) => judge({ live })).map(({ argo, flux }) => `${argo} ${flux}`))).toEqual(
       new Set([BUSY]),
     );
-    // Why the health check is needed.
-    expect(judge({ live: await db.settle(db.set()), config: {} }).argo).toBe('Healthy');
+    expect(new Set(written.map((live) => judge({ live, config: {} }).argo))).toEqual(new Set(['Progressing']));
     db.dataOf('db-1').lag = 0;
     await db.settled(2);
     await db.pass(MINUTE);

@@ -1,8 +1,8 @@
 import { deepEqual } from '../../base/json.ts';
 import { rfc3339 } from '../../base/time.ts';
 import type { KubeObject } from '../../schema/object.ts';
-import { kubectl } from '../base/commands.ts';
 import { PARTITION_ANNOTATION, POLICY_ANNOTATION, withOverrideHint } from '../base/data-policy.ts';
+import { RECONCILING } from '../base/facts/gated-rollout.ts';
 import { continueCommand, isOrphaned } from './orphaned.ts';
 import { PARTITION_MANAGER, partitionOf, recordedPartition } from './partition.ts';
 import { gate } from './reasons.ts';
@@ -37,11 +37,11 @@ interface Condition {
 }
 
 const UNCHANGED: Amendment = { changes: [], warnings: [] };
-const RECONCILING = { type: 'Reconciling', status: 'True', reason: 'DataPolicyRollout' } as const;
 
 /** How to change an update of a StatefulSet whose partition a DataPolicy manages. Depends on the update alone. */
 export function amendSetUpdate(update: SetUpdate): Amendment {
-  if (update.subresource === 'status') return withRolloutCondition(update);
+  if (update.subresource === 'status')
+    return { changes: [...rolloutCondition(update), ...withheldCounts(update)], warnings: [] };
   if (update.subresource !== '') return UNCHANGED;
   return update.fieldManager === PARTITION_MANAGER ? withoutOwnership(update) : withManagedPartition(update);
 }
@@ -53,7 +53,6 @@ export function amendSetUpdate(update: SetUpdate): Amendment {
 function withManagedPartition({ old, next }: SetUpdate): Amendment {
   const recorded = recordedPartition(old);
   if (recorded === undefined) return UNCHANGED;
-  const { namespace = '' } = old.metadata;
   const name = policyNameOf(old);
   const orphaned = isOrphaned(old) && withOverrideHint(gate.PolicyDeleted({}).message, continueCommand(old));
   const changes: FieldChange[] = [];
@@ -70,13 +69,8 @@ function withManagedPartition({ old, next }: SetUpdate): Amendment {
     changes.push({ section: 'spec', field: 'updateStrategy', value });
     warnings.push(`DataPolicy ${name} manages the partition: it stays ${partition}, not ${partitionOf(next)}`);
   }
-  if (!deepEqual(old.spec.template, next.spec.template)) {
-    const wait = kubectl(namespace, 'wait', '--for=condition=Settled', `datapolicy/${name}`, '--timeout=1h');
-    warnings.push(
-      `DataPolicy ${name} gates this rollout. Helm 3's --wait and kubectl rollout status do not wait for it; use: ${wait}`,
-    );
-  }
-  return { changes, warnings: orphaned && warnings.length > 0 ? [orphaned] : warnings };
+  const isHeldBack = warnings.length > 0 || !deepEqual(old.spec.template, next.spec.template);
+  return { changes, warnings: orphaned && isHeldBack ? [orphaned] : warnings };
 }
 
 const policyNameOf = ({ metadata }: KubeObject): string =>
@@ -96,6 +90,25 @@ function withoutOwnership({ next }: SetUpdate): Amendment {
   return { changes: [{ section: 'metadata', field: 'managedFields', value }], warnings: [] };
 }
 
+function isRolloutPending({ old, next }: SetUpdate): boolean {
+  const { updatedReplicas = 0, replicas = 0 } = next.status ?? {};
+  return recordedPartition(old) !== undefined && !isOnDelete(old) && updatedReplicas < replicas;
+}
+
+/**
+ * Counts one member as not ready until all pods are updated, as in a rollout without a policy.
+ *
+ * `kubectl rollout status`, Helm 3 and Argo CD ignore conditions and the pods below the partition, but they all wait for
+ * `readyReplicas`. The StatefulSet controller, Services and disruption budgets read the pods instead.
+ */
+function withheldCounts(update: SetUpdate): readonly FieldChange[] {
+  if (!isRolloutPending(update)) return [];
+  const most = Math.max(0, (update.old.spec.replicas ?? 1) - 1);
+  return ['readyReplicas', 'availableReplicas']
+    .filter((field) => update.next.status[field] > most)
+    .map((field) => ({ section: 'status', field, value: most }));
+}
+
 /**
  * Keeps a `Reconciling` condition on the StatefulSet until all its pods are updated.
  *
@@ -103,17 +116,17 @@ function withoutOwnership({ next }: SetUpdate): Amendment {
  * partition, so these clients would stop waiting as soon as `observedGeneration` is current. The condition keeps them
  * waiting. To avoid a race, it is added in the same write that updates `observedGeneration`.
  */
-function withRolloutCondition({ old, next, now }: SetUpdate): Amendment {
+function rolloutCondition(update: SetUpdate): readonly FieldChange[] {
+  const { old, next, now } = update;
   const isOurs = ({ type, reason }: Condition): boolean => type === RECONCILING.type && reason === RECONCILING.reason;
-  const { updatedReplicas = 0, replicas = 0 } = next.status ?? {};
   const conditions: readonly Condition[] = next.status?.conditions ?? [];
-  const isPending = recordedPartition(old) !== undefined && !isOnDelete(old) && updatedReplicas < replicas;
-  if (isPending ? conditions.some(({ type }) => type === RECONCILING.type) : !conditions.some(isOurs)) return UNCHANGED;
+  const isPending = isRolloutPending(update);
+  if (isPending ? conditions.some(({ type }) => type === RECONCILING.type) : !conditions.some(isOurs)) return [];
   const condition = (old.status?.conditions as readonly Condition[] | undefined)?.find(isOurs) ?? {
     ...RECONCILING,
     lastTransitionTime: rfc3339(now),
-    message: `not all pods are updated; see the status of DataPolicy ${policyNameOf(old)}`,
+    message: `not all pods are updated, so at least one is not counted as ready; see the status of DataPolicy ${policyNameOf(old)}`,
   };
   const value = isPending ? [...conditions, condition] : conditions.filter((each) => !isOurs(each));
-  return { changes: [{ section: 'status', field: 'conditions', value }], warnings: [] };
+  return [{ section: 'status', field: 'conditions', value }];
 }

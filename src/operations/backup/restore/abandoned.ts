@@ -1,5 +1,6 @@
 // Reads what an earlier, unfinished restore or swap has left, for the decision in custody/recover.ts.
 
+import { hasGatedRollout } from '../../base/facts/gated-rollout.ts';
 import type { StatefulSet } from '../../../api/generated/types/apps.ts';
 import { parseTime } from '../../../base/time.ts';
 import { EVENTS, PODS } from '../../../client/resources.ts';
@@ -158,7 +159,8 @@ export async function inheritedFrom(
   address: string,
 ): Promise<Pick<RestoreState, 'safetyCopy' | 'replaced'>> {
   const current = await currentOf(context, target);
-  const servesAgain = current?.metadata.uid !== state.replaced?.uid && Boolean(current?.status.readyReplicas);
+  const mayServe = current !== null && (Boolean(current.status.readyReplicas) || hasGatedRollout(current));
+  const servesAgain = mayServe && current.metadata.uid !== state.replaced?.uid;
   const isReturn = address === (state.safetyCopy ?? state.replaced?.databaseCopy);
   if (isReturn || !servesAgain) return state;
   noteSafetyCopy(context, state);

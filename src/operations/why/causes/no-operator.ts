@@ -21,7 +21,7 @@ import { gate } from '../../policy/reasons.ts';
 const STUCK_AFTER_MS = 30_000;
 
 const RULE = {
-  text: 'Under a DataPolicy only the operator lowers the partition, so no member is updated while it is down. "kubectl rollout status" reports such a rollout as complete.',
+  text: 'Under a DataPolicy only the operator lowers the partition, so no member is updated while it is down. "kubectl rollout status" may report such a rollout as complete meanwhile.',
   source: 'docs/operator.md',
 };
 

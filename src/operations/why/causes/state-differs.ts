@@ -1,3 +1,4 @@
+import { hasGatedRollout } from '../../base/facts/gated-rollout.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { causeForKinds } from '../../base/cause.ts';
 import { revisionLabel, unreadyFor } from '../../base/facts/pod-facts.ts';
@@ -41,7 +42,7 @@ function differencesOf(subject: Subject, object: KubeObject, world: World): read
       desired,
       observed: existing === desired ? counts.current : existing,
     },
-    { field: 'available', desired, observed: counts.available },
+    ...(hasGatedRollout(object) ? [] : [{ field: 'available', desired, observed: counts.available }]),
     ...(isHeld ? [] : [{ field: 'updated', desired, observed: desired - outdated }]),
   ].filter(differs);
   if (differences.length > 0 || !pods?.updateRevision) return differences;
