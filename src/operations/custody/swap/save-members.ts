@@ -1,6 +1,7 @@
 import type { Context } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';
 import { containerFor } from '../../members/index.ts';
+import { responds } from '../../members/verdicts.ts';
 import { clusterAccess } from '../../workload/cluster-access.ts';
 import { workloadOf } from '../../workload/database.ts';
 import { prepareStop, type StoppingMember, saveMember } from '../clean-stop.ts';
@@ -23,7 +24,11 @@ export async function saveMembers(
   const { profile } = await workloadOf(context, set);
   if (!(profile?.saveBeforeStop ?? profile?.shutdown) || set.spec.replicas === 0) return async () => {};
   const access = clusterAccess(context, set, profile);
-  const [{ members: reports }, session] = [await access.facts(), await access.session()];
+  const first = await access.facts();
+  const session = await access.session();
+  // A query can wait for a dead node for so long that its member is back, and has taken writes meanwhile.
+  const hasAnswered = (name: string): boolean => responds(first.members.find((each) => each.name === name));
+  const { members: reports } = session.members.every(({ name }) => hasAnswered(name)) ? first : await access.facts();
   const among = session.members.map(({ pod }) => pod);
   const members = session.members.flatMap((peer): StoppingMember[] => {
     const report = reports.find(({ name }) => name === peer.name);
