@@ -43,6 +43,7 @@ const SPECIAL = {
   'databases/mariadb-suite': { minutes: 30, env: { PERDURE_MYSQL_TEST: '/usr/share/mysql/mysql-test' } },
   'databases/operator': { needs: ['PERDURE_UPSTREAM'] },
   'databases/rebuild': { minutes: 90 },
+  'databases/redis-cluster-faults': { minutes: 45, env: { PERDURE_ROUNDS: '10' } },
   'databases/rotate': { minutes: 30 },
   'databases/rotate-sentinel': { minutes: 90, command: sentinelRotations(`^(?!.*${SIDECARS})`) },
   'databases/values': { minutes: 20, env: { PERDURE_VALUES: 'all' } },

@@ -50,6 +50,15 @@ describe('a new member', () => {
     }
   });
 
+  it('gets its data although the database is unhealthy, if that repairs an interrupted move', () => {
+    const rebalancing = { states: ['Joined', 'Joined', 'Balancing'], running: action('rebalance') };
+    const reports = { 1: OUTSIDE, 2: { ...OUTSIDE, interrupted: true } };
+    const permit = { member: 'web-1', uid: 'earlier', reason: 'Stop', since: ago(5) };
+    expect(outcome(rebalancing)).toBe('Updating MemberUnhealthy');
+    expect(outcome({ ...rebalancing, reports })).toBe('rebalance');
+    expect(outcome({ ...rebalancing, reports, status: { permit } })).toBe('rebalance');
+  });
+
   it('gets time to join by itself', () => {
     const spec = { scaleUp: scaleUpSpec({ join: true, selfJoinSeconds: 100 * 86_400 }) };
     expect(outcome({ spec })).toBe('Updating AwaitingSelfJoin');

@@ -180,10 +180,15 @@ function isBusy({ permit, action, step, switchover }: Decision, roster: Roster, 
   return holdsPermit || runsAction || switchover !== undefined;
 }
 
+/** Whether a rebalancing has left a move half done. The database may stay unhealthy until the next step repairs it. */
+const mustRepair = ({ action }: State, { data }: PolicySnapshot): boolean =>
+  action?.name === 'rebalance' && data?.members.some(({ interrupted }) => interrupted) === true;
+
 /** Starts or continues an action as far as the state of the database allows. */
 function proceed(state: State, snapshot: PolicySnapshot): State {
   const { action, roster } = state;
   if (action === undefined) return withNextAction(state, snapshot);
+  if (mustRepair(state, snapshot)) return state;
   const unfit = action.name === 'join' || action.name === 'rebalance' ? whyUnfit(roster, snapshot) : null;
   return unfit === null ? state : { ...state, waiting: about(action.member ?? snapshot.facts.name, scalingUp(unfit)) };
 }
@@ -226,7 +231,9 @@ export function withScaleUp(decision: Decision, snapshot: PolicySnapshot): Decis
   const isUrgent = current.action?.name === 'setAside' && current.action.blocked !== true;
   const isUndo = current.action?.name.startsWith('cancel') === true;
   const isWanted = isUndo || (isEnabled && !spec.paused);
-  const mayAct = isUrgent || (isWanted && !isBusy(decision, current.roster, snapshot));
+  // A permit lasts until its member is healthy, which may need the repair.
+  const others = mustRepair(current, snapshot) ? { ...decision, permit: undefined } : decision;
+  const mayAct = isUrgent || (isWanted && !isBusy(others, current.roster, snapshot));
   const state = mayAct ? proceed(current, snapshot) : current;
   const { roster } = state;
   const action = state.action && withPod(state.action, snapshot);

@@ -93,6 +93,17 @@ describe('the copy of the keys that are moving', () => {
     expect(next({}, [4096, 4096, 4096, '>7', '>0', '>1', '>2', 4096])).toMatchObject({ putBackBefore: '1' });
   });
 
+  it('has an open slot finished from the shard that owns it, also after a failover', () => {
+    expect(next({ 3: { open: [0] } }).unfinished).toMatchObject({
+      slot: 0,
+      from: { name: 'db-0' },
+      to: { name: 'db-3' },
+    });
+    expect(next({ 3: { open: [8192] } }).unfinished).toBeUndefined();
+    const afterFailover = next({ 3: { open: [12_288] } }, ['>4', 4096, 4096, 4096, 4096, '>1', '>2', '>3']);
+    expect(afterFailover.unfinished).toMatchObject({ slot: 12_288, from: { name: 'db-4' }, to: { name: 'db-3' } });
+  });
+
   it('waits for open slots to be closed, and for a person if it is old', () => {
     expect(summary(next({ 3: { runId: 'other', open: [0] } }))).toBe('fix SlotsMigrating');
     const old = { 0: { movingKeys: { ...movingKeys, ageSeconds: 4000 } }, 3: { runId: 'other' } };

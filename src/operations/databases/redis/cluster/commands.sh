@@ -19,6 +19,9 @@ case $1 in
     [ "$1" != idle ] || exit 0
     # The client passes this address to other members as the target of MIGRATE, so it must not be the loopback address.
     command=$1 address=$2; shift 2
+    # MIGRATE blocks its source, which must answer again before the others fail it over.
+    limit=$(cli CONFIG GET cluster-node-timeout 2>/dev/null | sed -n '2{/^[0-9][0-9]*$/p;}')
+    set -- "$@" --cluster-timeout $((${limit:-5000} / 2))
     # `--cluster fix` asks for confirmation before it assigns slots that have no owner. Leave stdin empty, so that it
     # never assigns them.
     reply=$(cli --cluster "$command" "$address:$port" "$@" 2>&1 </dev/null) || { printf '%s\n' "$reply" | tail -n 3 >&2; exit 1; } ;;

@@ -2,6 +2,7 @@
 # Keeps a copy of the keys that are about to leave this master. MIGRATE deletes a key as soon as the target has it in
 # memory, so the copy is the only durable one until the target has synced.
 #   keep "TARGET-ID RUN-ID" SLOT...  writes the copy
+#   move-rest SLOT ADDRESS COUNT     moves the keys that are left in an open slot, COUNT at a time
 #   put-back SLOT                    creates each key of the slots before SLOT that its present master lacks
 #   persist                          returns once this member's data is on its disk
 #   discard                          deletes the copy
@@ -29,6 +30,22 @@ keep() {
     [ "$(grep -c '^ *[0-9]*) ' "$copy.new/keys")" = "$(grep -c -e '^1) ' -e '^(nil)' "$copy.new/db$database")" ] || return
   done
 }
+quoted() { printf '"%s"' "$(printf %s "$1" | od -An -v -tx1 | tr -d '\n' | sed 's/  */\\x/g; s/\\x$//')"; }
+# Clients use a key on the source for as long as it is there, so that value replaces the target's.
+move_rest() {
+  keyspace=$(cli INFO keyspace) && [ "$(cli -h "$2" PING)" = PONG ] || fail "$2 cannot be reached"
+  auth=${REDISCLI_AUTH:+AUTH${login:+2 $(quoted "$login")} $(quoted "$REDISCLI_AUTH")}
+  for database in $(printf '%s\n' "$keyspace" | sed -n 's/^db\([0-9]*\):.*/\1/p'); do
+    until [ "$(cli -n "$database" CLUSTER COUNTKEYSINSLOT "$1")" = 0 ]; do
+      said=$({
+        printf 'MIGRATE %s %s "" %s 60000 REPLACE %s KEYS' "$2" "$port" "$database" "$auth"
+        cli -n "$database" --no-raw CLUSTER GETKEYSINSLOT "$1" "$3" | sed -n 's/^ *[0-9]*)//p' | tr -d '\n'
+        echo
+      } | cli -n "$database" 2>&1)
+      case $said in OK* | NOKEY*) ;; *) fail "slot $1 could not be moved: $said" ;; esac
+    done
+  done
+}
 is_whole() { ! grep -m 1 '^(error)' "$1" >&2 && [ "$(tail -n 1 "$1")" = '"end"' ]; }
 
 [ -d "$directory" ] || fail 'the data directory is unknown'
@@ -40,6 +57,7 @@ case $1 in
       mv "$copy.new" "$copy" && flush && exit 0
     rm -rf "$copy.new"
     fail "no copy of the keys could be kept in $copy" ;;
+  move-rest) shift; move_rest "$@" ;;
   put-back)
     for file in "$copy"/db*; do
       [ -e "$file" ] || continue

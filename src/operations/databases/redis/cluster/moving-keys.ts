@@ -3,9 +3,9 @@
 import type { Session } from '../../driver.ts';
 import { cluster as why } from '../reasons.ts';
 import { firstSlots } from './batch.ts';
-import { movingKeys, survey } from './client.ts';
-import { masterOf, type Node } from './nodes.ts';
-import { type Move, shardOf } from './plan.ts';
+import { addressOf, movingKeys, run, survey } from './client.ts';
+import { masterOf, type Node, owns } from './nodes.ts';
+import { type Move, shardOf, type UnfinishedSlot } from './plan.ts';
 import { whyMigrating, whyNotServed } from './verdicts.ts';
 
 type Settle = Extract<Move, { readonly kind: 'settle' }>;
@@ -13,6 +13,32 @@ type Settle = Extract<Move, { readonly kind: 'settle' }>;
 /** An older copy would bring back too many keys that clients have deleted since, so a person decides. */
 const MAX_AGE_SECONDS = 3600;
 const MAX_REQUERIES = 10;
+const KEYS_PER_CALL = { most: 1000, bytes: 8 * 2 ** 20 };
+
+/** After a failover or restart, only one end may know that the slot was moving. */
+function unfinishedSlot(from: Node | undefined, to: Node | undefined): UnfinishedSlot | undefined {
+  if (from === undefined || to === undefined) return undefined;
+  const slot = [...from.open, ...to.open].find((each) => owns(from, each) && !owns(to, each));
+  return slot === undefined ? undefined : { slot, from, to };
+}
+
+/**
+ * Moves the rest of a slot. `--cluster fix` would give it to the end with more keys before it moves any, which hides
+ * the others from clients, and would stop at a key that a timed-out MIGRATE has left on both.
+ */
+export async function finishSlot(session: Session, { slot, from, to }: UnfinishedSlot): Promise<void> {
+  const setSlot = (node: Node, state: string, { id }: Node) =>
+    run(session, node, 'CLUSTER', 'SETSLOT', `${slot}`, state, id);
+  // A node ignores gossip about a slot that it imports. After the source's failover, it would stay down without this.
+  await setSlot(to, 'NODE', from);
+  await setSlot(to, 'IMPORTING', from);
+  await setSlot(from, 'MIGRATING', to);
+  const affordable = Math.floor((KEYS_PER_CALL.bytes * from.keys) / Math.max(1, from.dataBytes));
+  const count = Math.max(1, Math.min(KEYS_PER_CALL.most, affordable));
+  await movingKeys(session, from, 'move-rest', `${slot}`, addressOf(session, to), `${count}`);
+  await setSlot(to, 'NODE', to);
+  await setSlot(from, 'NODE', to);
+}
 
 /** What must happen to a kept copy before anything else moves. Undefined if there is none. */
 export function nextToSettle(nodes: readonly Node[]): Move | undefined {
@@ -21,16 +47,17 @@ export function nextToSettle(nodes: readonly Node[]): Move | undefined {
   const { targetId, runId, ageSeconds, path } = holder.movingKeys;
   const migrating = nodes.filter(({ masterId }) => masterId === null).map(whyMigrating);
   const open = migrating.find((each) => each !== undefined);
-  if (open !== undefined) return { kind: 'fix', why: open };
+  const target = nodes.find(({ id }) => id === targetId);
+  const source = masterOf(holder, nodes);
+  if (open !== undefined)
+    return { kind: 'fix', why: open, unfinished: unfinishedSlot(source, target && masterOf(target, nodes)) };
   const unserved = whyNotServed(nodes);
   if (unserved !== undefined) return { kind: 'wait', why: unserved };
-  const target = nodes.find(({ id }) => id === targetId);
   const isIntact = target !== undefined && target.runId === runId && target.masterId === null;
   if (isIntact) return { kind: 'settle', holder, shards: [target], why: why.SavingMovedKeys({}) };
   if (ageSeconds > MAX_AGE_SECONDS)
     return { kind: 'blocked', why: why.MovedKeysOutdated({ member: holder.name, path }) };
   // Slots move in ascending order, so only the source's first remaining slot can have lost keys.
-  const source = masterOf(holder, nodes);
   const [, untouched = 'none'] = source === undefined ? [] : firstSlots(source, 2);
   const shards = nodes.filter(({ slots }) => slots > 0);
   return { kind: 'settle', holder, shards, putBackBefore: `${untouched}`, why: why.PuttingKeysBack({}) };

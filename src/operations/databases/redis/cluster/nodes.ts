@@ -150,3 +150,6 @@ export const masterOf = (node: Node, nodes: readonly Node[]): Node | undefined =
   node.masterId === null ? node : nodes.find(({ id, masterId }) => id === node.masterId && masterId === null);
 
 export const knows = ({ view }: Node, id: string): boolean => view.some((entry) => entry.id === id);
+
+export const owns = ({ ranges }: Entry, slot: number): boolean =>
+  ranges.map((range) => range.split('-').map(Number)).some(([from = 0, to = from]) => from <= slot && slot <= to);

@@ -1,11 +1,19 @@
 // Plans the next step of a Redis Cluster scale-down, or of undoing one that was cancelled.
 import type { Reason } from '../../../base/reason.ts';
 import { cluster as why } from '../reasons.ts';
-import { knows, masterOf, mastersIn, type Node, replicasOf } from './nodes.ts';
+import { knows, masterOf, mastersIn, type Node, owns, replicasOf } from './nodes.ts';
 import { type Cluster, successorOf, whyMigrating, whyNotServed, whyUnhealthy } from './verdicts.ts';
 
+/** A slot that its source still owns, although some of its keys may be on the target. */
+export interface UnfinishedSlot {
+  readonly slot: number;
+  readonly from: Node;
+  readonly to: Node;
+}
+
 export type Move = { readonly why: Reason; readonly remaining?: number } & (
-  | { readonly kind: 'wait' | 'blocked' | 'fix' }
+  | { readonly kind: 'wait' | 'blocked' }
+  | { readonly kind: 'fix'; readonly unfinished?: UnfinishedSlot | undefined }
   | { readonly kind: 'failover'; readonly to: Node }
   | { readonly kind: 'replicate'; readonly replica: Node; readonly master: Node }
   | { readonly kind: 'reshard'; readonly from: Node; readonly to: Node; readonly slots: number }
@@ -61,11 +69,9 @@ export function openSlots(master: Node | undefined, nodes: readonly Node[]): Mov
   const migrating = nodes.filter(({ masterId, open }) => masterId === null && open.length > 0);
   const objection = migrating[0] && whyMigrating(migrating[0]);
   if (objection === undefined) return undefined;
-  const owns = (slot: number): boolean =>
-    master?.ranges
-      .map((range) => range.split('-').map(Number))
-      .some(([from = 0, to = from]) => from <= slot && slot <= to) ?? false;
-  const isOurs = migrating.every(({ open }) => open.every((slot) => owns(slot) || master?.open.includes(slot)));
+  const concerns = (slot: number): boolean =>
+    master !== undefined && (owns(master, slot) || master.open.includes(slot));
+  const isOurs = migrating.every(({ open }) => open.every(concerns));
   return { kind: isOurs ? 'fix' : 'blocked', why: objection };
 }
 

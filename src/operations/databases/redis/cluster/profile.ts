@@ -12,7 +12,7 @@ import { whyDiscarded, whyUnreadable } from '../template.ts';
 import { checkedBatch } from './batch.ts';
 import { addressOf, run, survey } from './client.ts';
 import { counts, interruptedMove, nextToBalance, nextToJoin } from './grow.ts';
-import { keepKeys, nextToSettle, settle } from './moving-keys.ts';
+import { finishSlot, keepKeys, nextToSettle, settle } from './moving-keys.ts';
 import { isAlone, isFailing, knows, masterOf, type Node } from './nodes.ts';
 import { type Layout, layoutOf, type Move, nextToLeave, nextToReturn } from './plan.ts';
 import {
@@ -58,10 +58,9 @@ async function observe(session: Session): Promise<Record<string, Report>> {
   const reports = session.members.map(({ name, leaving }) => {
     const node = cluster.nodes.find((each) => each.name === name);
     const report = node === undefined ? cluster.others[name] : reportOf(node, cluster);
-    if (!leaving) return [name, report];
-    const move = nextToSettle(cluster.nodes) ?? nextToLeave(name, cluster);
+    const move = nextToSettle(cluster.nodes) ?? (leaving ? nextToLeave(name, cluster) : undefined);
     const interrupted = move?.kind === 'fix' || move?.kind === 'settle';
-    return [name, { ...report, mayLeave: unless(move?.why), ...(interrupted && { interrupted }) }];
+    return [name, { ...report, ...(leaving && { mayLeave: unless(move?.why) }), ...(interrupted && { interrupted }) }];
   });
   return Object.fromEntries(reports);
 }
@@ -74,7 +73,10 @@ async function perform(session: Session, { nodes }: Cluster, planned: Move | und
   if (move.kind === 'failover') await run(session, move.to, 'failover');
   else if (move.kind === 'replicate') await run(session, move.replica, 'CLUSTER', 'REPLICATE', move.master.id);
   else if (move.kind === 'functions') await run(session, move.to, 'functions', addressOf(session, move.from));
-  else if (move.kind === 'fix') await run(session, manager, 'fix', addressOf(session, manager));
+  else if (move.kind === 'fix' && move.unfinished !== undefined) {
+    await run(session, manager, 'idle');
+    await finishSlot(session, move.unfinished);
+  } else if (move.kind === 'fix') await run(session, manager, 'fix', addressOf(session, manager));
   else if (move.kind === 'reshard') {
     const options = ['--cluster-from', move.from.id, '--cluster-to', move.to.id, '--cluster-slots', `${move.slots}`];
     await run(session, manager, 'idle');
@@ -166,11 +168,13 @@ const scaleUp: ScaleUpDriver = {
   },
   async rebalance(session, { newMembers, bytesPerSecond, intervalSeconds }) {
     const cluster = await survey(session);
+    const repair = nextToSettle(cluster.nodes);
+    if (repair !== undefined) return perform(session, cluster, repair);
     const silent = session.members.find(({ name }) => !cluster.nodes.some((node) => node.name === name));
     // Without its role, a shard would seem to lack a replica.
     const missing = session.absent[0] ?? silent?.name;
     if (missing !== undefined) throw new Error(`${missing} does not respond`);
-    return performMove(session, cluster, nextToBalance(newMembers, cluster, bytesPerSecond * intervalSeconds));
+    return perform(session, cluster, nextToBalance(newMembers, cluster, bytesPerSecond * intervalSeconds));
   },
   async cancelRebalance(session, { newMembers }) {
     const cluster = await survey(session);
