@@ -50,6 +50,7 @@ export const PERDURE_KEYS: readonly PerdureKey[] = [
     ['grow-limit', 'StatefulSet', '`data=200Gi`', 'The claims of a template grow as they fill, up to this size.', 'volume-growth.md#as-they-fill'],
     ['grow-at', 'StatefulSet', '`10%` to `99%`; default `80%`', 'How full a claim is when it grows.', 'volume-growth.md#as-they-fill'],
     ['data-profile', 'StatefulSet', 'a profile name', 'Selects the profile, regardless of the image name.', 'profiles.md'],
+    ['independent-members', 'StatefulSet', '`true`', 'Its members are meant to be separate databases.', 'reference/policy-rules.md#members-that-do-not-replicate'],
     ['snapshot-repository', 'StatefulSet', 'a repository name', 'Elasticsearch or OpenSearch keeps its backups there.', 'databases/elasticsearch.md#backups'],
     ['ignore-checks', 'StatefulSet', 'check IDs, comma-separated', '`perdure check` skips these checks.', 'reference/checks.md'],
     ['let-go', 'DataPolicy, StatefulSet', 'the name of a member, new workload or action, `acceptData` or `endPermit`', 'Overrides the policy once for that member or workload, abandons that action, accepts a leader that has lost data, or stops waiting for a member. On a StatefulSet whose policy was deleted, it lets a held rollout or scale-down continue.', 'data-policies.md#override-a-hold'],

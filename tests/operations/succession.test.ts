@@ -10,6 +10,7 @@ import { explainAll } from '../sequences/why.ts';
 
 const here = (resource) => ({ ...resource, namespace: NAMESPACE });
 const REFUSED = 'ReplacesDatabase';
+const EMPTY = 'AddsEmptyServer';
 
 /** A server as another chart would render it. Its data directory is `directory` below the mount. */
 function workload({
@@ -148,6 +149,12 @@ it('tells a replacement from what belongs beside the database', () =>
       [{ name: 'db-primary', env: { POSTGRES_DB: 'shop' } }, REFUSED],
       [{ env: { POSTGRES_DB: 'postgres', POSTGRES_USER: 'db' } }, REFUSED],
       [{ release: 'other', app: 'db' }, REFUSED],
+      [{ app: 'db', name: 'db-ro' }, REFUSED],
+      [{ app: 'db', env: { PGHOST: 'db' } }, REFUSED],
+      [{ app: 'db', name: 'db-ro', args: ['-cwal_level=replica', '-chot_standby=on'] }, REFUSED],
+      [{ app: 'db', command: ['sh', '-c', 'pg_basebackup -h db-0.db; exec postgres'] }, 'admitted'],
+      [{ app: 'db', name: 'db-ro', command: ['/scripts/start.sh'] }, 'admitted'],
+      [{ app: 'db', kind: 'Deployment', claim: 'none', image: 'pgbouncer:1', env: { PGHOST: 'db' } }, 'admitted'],
       [{ image: 'pgvector/pgvector:pg16' }, REFUSED],
       [{ image: 'harbor-db:2', annotations: { 'perdure.dev/data-profile': 'postgresql' } }, REFUSED],
       [{ image: 'bitnamilegacy/postgresql:16.1.0', claim: 'old' }, REFUSED],
@@ -157,6 +164,39 @@ it('tells a replacement from what belongs beside the database', () =>
     await remove();
     for (const [chart, before, expected = before] of charts)
       expect(await verdict(workload(chart)), JSON.stringify(chart)).toBe(expected);
+  }));
+
+const service = (name, selector) => ({
+  apiVersion: 'v1',
+  kind: 'Service',
+  metadata: { name },
+  spec: { selector, ports: [{ port: 5432 }] },
+});
+
+it('refuses a server that any Service of the database would select', () =>
+  withDatabase(async ({ scene, own, verdict }) => {
+    own.spec.template.metadata.labels = { ...own.spec.template.metadata.labels, tier: 'data' };
+    await scene.apply(own);
+    const other = workload({ release: 'other' });
+    other.spec.template.metadata.labels.tier = 'data';
+    expect(await verdict(other)).toBe('admitted');
+    await scene.apply(service('orders', { tier: 'data' }));
+    expect(await verdict(other)).toBe(REFUSED);
+  }));
+
+it('refuses a member that would start empty, unless it may be a replica or is declared independent', () =>
+  withDatabase(async ({ scene, own, container, verdict }) => {
+    container.args = [];
+    const scaled = (spec, annotations) =>
+      verdict({ ...own, metadata: { ...own.metadata, annotations }, spec: { ...own.spec, ...spec } });
+    expect([await scaled({ replicas: 2 }), await scaled({ ordinals: { start: 1 } })]).toEqual([EMPTY, EMPTY]);
+    expect(await scaled({ replicas: 2 }, { 'perdure.dev/independent-members': 'true' })).toBe('admitted');
+    container.envFrom = [{ configMapRef: { name: 'settings' } }];
+    for (const [mode, expected] of Object.entries({ master: EMPTY, slave: 'admitted' })) {
+      const data = { POSTGRES_REPLICATION_MODE: mode };
+      await scene.apply({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'settings' }, data });
+      expect(await scaled({ replicas: 2 })).toBe(expected);
+    }
   }));
 
 it('lets a release with several servers be installed again', () => {

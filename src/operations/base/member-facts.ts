@@ -240,8 +240,8 @@ export interface MemberFacts extends SafetyFacts {
   /** The database would accept the member as the candidate of a switchover. */
   readonly mayLead?: DatabaseVerdict;
   /**
-   * True if the profile's `drain` stopped halfway through moving data off this member. `drain` may then run again even
-   * while other members are unhealthy, because its next step only repairs that move.
+   * True if a `drain` or `rebalance` stopped halfway through moving data. That action may then run again even while
+   * members are unhealthy, because its next step only repairs that move.
    */
   readonly interrupted?: boolean;
   /**
@@ -272,6 +272,8 @@ export interface SetDataFacts {
   readonly verdicts?: boolean;
   /** The members do not replicate each other. Each leads a shard that is named after it. */
   readonly independent?: true;
+  /** The user has declared that they are meant to be separate databases. */
+  readonly declaredIndependent?: true;
   /** The other StatefulSets of the same database, whose members are included. */
   readonly partners?: readonly string[];
   readonly members: readonly MemberFacts[];

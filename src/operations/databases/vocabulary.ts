@@ -10,4 +10,7 @@ export const UPLOADS =
 export const ELECTS_LEADER = /repmgr|sentinel|hand.?over|failover|(redis|valkey)-cluster|cluster-enabled/i;
 
 export const REPLICATION = /replica(?!s\b)|slave|sentinel|standby|primary|basebackup|repmgr|server[-_]id/i;
+/** Settings and commands that make a server take its data from another. A leader alone needs none of them. */
+export const FOLLOWS =
+  /replicaof|slaveof|basebackup|primary_conninfo|(?<!_)standby|(master|primary|source|replication)_(host|service)|replicate_from|replication_mode=(?!master|primary)|change\s+(master|replication)|repmgr|patroni|sentinel|relay[-_]log|(--|^)(super[-_])?read[-_]only|wsrep|group[-_]replication/im;
 export const SIDECAR = /sentinel|exporter|metrics|backup|sidecar|proxy|sleep|tail -f/;

@@ -89,6 +89,13 @@ function leaderless({ members, verdicts, votes, absent = [] }: SetDataFacts): re
     : problem('warning', trouble.ExternalLeader({ source: shortened(source) }));
 }
 
+function whyUndeclared({ set, members, independent, declaredIndependent }: SetDataFacts): Reason | null {
+  const leaders = members.filter(responds).map(({ name }) => name);
+  return independent && !declaredIndependent && leaders.length > 1
+    ? trouble.SeparateDatabases({ members: leaders, name: set })
+    : null;
+}
+
 export function commitProblems({ name: member, commit }: MemberFacts): readonly DataProblem[] {
   if (!commit?.known || commit.value.by.length >= commit.value.needed) return [];
   const { needed, by, setting, fallsBack, stalled } = commit.value;
@@ -176,6 +183,7 @@ export function assessData(data: SetDataFacts, maxLag = 0): DataAssessment {
   const problems = [
     ...problem('blocking', whyDataLost(data)),
     ...problem('blocking', whySplit(data)),
+    ...problem('warning', whyUndeclared(data)),
     ...leaderless(data),
     ...members.flatMap((each) => problemsOf(each, data, maxLag)),
   ].toSorted((a, b) => SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity));

@@ -34,8 +34,10 @@ const after = (earlier: SetDataFacts, data: SetDataFacts): SetDataFacts =>
   withHistory(data, withHistory(earlier, earlier.history ?? [], [set()]).history ?? [], [set()]);
 const problemsOf = (data: SetDataFacts): readonly string[] => assessData(data).problems.map(({ why }) => why.reason);
 
-it('finds independent members healthy, and lets each stop', () => {
-  const data = observe({}, starting('redis-server', '/files/redis.conf'));
+it('finds independent members healthy only if they are declared, and lets each stop', () => {
+  const undeclared = observe({}, starting('redis-server', '/files/redis.conf'));
+  expect([assessData(undeclared).health, ...problemsOf(undeclared)]).toEqual(['degraded', 'SeparateDatabases']);
+  const data = { ...undeclared, declaredIndependent: true };
   expect([assessData(data).health, ...data.members.map((each) => mayStop(each, data))]).toEqual([
     'healthy',
     true,
@@ -59,6 +61,9 @@ it('sees a split brain if a former follower comes back as a new database', () =>
 
 it('follows the data of each member through restarts', () => {
   const restarting = after(after(observe(), observe(DOWN)), observe({}, undefined, DOWN));
-  expect(problemsOf(after(restarting, observe()))).toEqual([]);
-  expect(problemsOf(after(restarting, observe({}, undefined, identity('new'))))).toEqual(['LeaderIdentityChanged']);
+  expect(problemsOf(after(restarting, observe()))).toEqual(['SeparateDatabases']);
+  expect(problemsOf(after(restarting, observe({}, undefined, identity('new'))))).toEqual([
+    'LeaderIdentityChanged',
+    'SeparateDatabases',
+  ]);
 });

@@ -3,9 +3,15 @@
 import { isWithin } from '../base/facts/lasting.ts';
 import { commandLine } from '../base/facts/settings.ts';
 import type { KnownData, MemberFacts, SetDataFacts } from '../base/member-facts.ts';
-import type { Pod } from '../base/observed.ts';
+import type { Pod, StatefulSet } from '../base/observed.ts';
 import { REPLICATION } from '../databases/vocabulary.ts';
 import { responds } from './verdicts.ts';
+
+/** A StatefulSet annotation. With `true`, its members are meant to be separate databases, which the clients choose among. */
+export const INDEPENDENT_ANNOTATION = 'perdure.dev/independent-members';
+
+export const isDeclaredIndependent = ({ metadata }: Pick<StatefulSet, 'metadata'>): boolean =>
+  metadata.annotations?.[INDEPENDENT_ANNOTATION] === 'true';
 
 const CONFIGURATION_FILE = /\.(conf|cnf|acl)$/;
 
@@ -49,9 +55,14 @@ const withOwnShards = (data: SetDataFacts): SetDataFacts => ({
   members: data.members.map((each): MemberFacts => ({ ...each, shard: each.name })),
 });
 
-/** Marks the members as independent if at least two respond, and neither they nor their pods show any replication. */
+/**
+ * Marks the members as independent if at least two respond, and neither they nor their pods show any replication. Each
+ * member's data is then protected, but only a declaration makes the database healthy.
+ */
 export const withIndependence = (data: SetDataFacts, pods: readonly Pod[]): SetDataFacts =>
-  data.members.filter(responds).length > 1 && allStandAlone(data) && !pods.some(mayReplicate)
+  data.members.filter(responds).length > 1 &&
+  allStandAlone(data) &&
+  (data.declaredIndependent || !pods.some(mayReplicate))
     ? withOwnShards(data)
     : data;
 

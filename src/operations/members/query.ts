@@ -7,7 +7,7 @@ import type { DataProfile, Request } from '../databases/profile.ts';
 import { withDirectoryFound, withDiskChecked, withFullDiskFound } from './disk.ts';
 import { driverOf, type Reports } from './driver.ts';
 import { factsOf, notCheckedBy } from './facts.ts';
-import { withIndependence } from './independent.ts';
+import { isDeclaredIndependent, withIndependence } from './independent.ts';
 import { noticingRefusals } from './listening.ts';
 import { patiently } from './patience.ts';
 import { filled, sendAction } from './request.ts';
@@ -127,6 +127,7 @@ async function queryOnce(
     ...{ set, namespace, profile: profile.name, unit, votes: profile.votes },
     ...(profile.verdicts === true && { verdicts: true }),
     ...(related.length > 1 && { partners: related.slice(1).map((each) => each.set.metadata.name ?? '') }),
+    ...(related.every((each) => isDeclaredIndependent(each.set)) && { declaredIndependent: true }),
     members: withPositions(members, profile),
     ...(absent.length > 0 && { absent }),
     ...(notChecked.length > 0 && { notChecked }),

@@ -55,6 +55,12 @@ export const trouble = reasons({
     'there is no leader. If it runs in another StatefulSet, list both in spec.sets',
   ExternalLeader: (p: { source: string }) => `the members replicate from ${p.source}, which was not queried`,
   MultipleLeaders: (p: { leaders: readonly string[] }) => `${listed(p.leaders)} each report being the leader`,
+  SeparateDatabases: (p: { members: readonly string[]; name: string }) =>
+    `${listed(p.members)} do not replicate each other, so clients find different data on each. If that is intended, annotate sts/${p.name} with perdure.dev/independent-members=true`,
+  ServiceReachesOtherData: (p: { name: string; member: string }) =>
+    `Service ${p.name} also leads to pod ${p.member}, which is a leader with other data. Remove that pod, or change its labels or the selector`,
+  ServiceReachesUnknownData: (p: { name: string; member: string }) =>
+    `Service ${p.name} also leads to pod ${p.member}, which is no member, and does not report its role. If it is a replica, add its StatefulSet to spec.sets`,
   WritesRefused: (p: Member & { cause?: { reason: string; message: string } }) =>
     // A full disk is read from df. A server that writes to memory first may still acknowledge writes.
     `${p.member} ${p.cause?.reason === 'DiskFull' ? 'cannot store' : 'refuses'} writes${detail(p.cause?.message)}`,

@@ -67,6 +67,7 @@ import {
 } from './status.ts';
 import { OutdatedCrd, storeStatus } from './store.ts';
 import { withLocations } from './succession/locations.ts';
+import { withStrangers } from './succession/strangers.ts';
 
 const WORKERS = 8;
 /**
@@ -378,7 +379,8 @@ export class DataPolicies {
   async #observe(before: PolicyTarget): Promise<Observation> {
     const { client, clock, onError } = this.#options;
     const startedAt = clock.monotonic();
-    const answers = await this.#database.query(before);
+    const reports = await this.#database.query(before);
+    const answers = reports && (await withStrangers(this.#database, before, reports));
     const logged = answers && this.#logs ? withLogFindings(answers, await this.#logs.of(before)) : answers;
     const data = logged && this.#certificates ? await this.#certificates.addTo(logged, before) : logged;
     const { facts } = before.snapshot;

@@ -5,6 +5,8 @@ import type { KubeObject } from '../../schema/object.ts';
 import type { ActionStatus, DataPolicy } from '../base/data-policy.ts';
 import { isReady } from '../base/facts/pod-facts.ts';
 import type { SetFacts } from '../base/facts/set-facts.ts';
+import type { MemberFacts } from '../base/member-facts.ts';
+import type { Pod } from '../base/observed.ts';
 import { unlessForbidden } from '../base/reads.ts';
 import type { Reason } from '../base/reason.ts';
 import type { ScaleUpActionName } from '../base/scale-up.ts';
@@ -25,6 +27,7 @@ import {
   runStep,
   type SetDataFacts,
 } from '../members/index.ts';
+import { queryMembers } from '../members/query.ts';
 import { type DatabaseAccess, openSession, withSession } from '../members/session.ts';
 import type { Switchover } from './decision.ts';
 import type { PolicyTarget, ReaderOptions } from './reader.ts';
@@ -79,6 +82,14 @@ export class DatabaseClient {
       .filter(({ name }) => !queried.has(name))
       .map(({ name }) => ({ ...UNKNOWN, name, at: clock.now(), silent: NOT_RUNNING }));
     return { ...data, members: [...data.members, ...down] };
+  }
+
+  /** The role of a server that is no member. It gets none of the policy's credentials. Null if it does not answer. */
+  async roleOf({ snapshot }: Target, set: StatefulSet, pod: Pod): Promise<MemberFacts['role']> {
+    const { transport, clock } = this.#options;
+    const profile = { ...snapshot.profile!, connection: {} };
+    const { members } = await queryMembers(set, [pod], profile, transport, () => clock.now());
+    return members[0]?.role ?? null;
   }
 
   /**

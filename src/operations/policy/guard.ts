@@ -37,6 +37,7 @@ import { judgeStop, judgeWithoutQuery, type StopRequest, type Verdict } from './
 import { isStoppedByChange, whyBudgetRefuses } from './stop-context.ts';
 import { storeEvent, storeStatus, storeSwitchover } from './store.ts';
 import { admitWorkload } from './succession/admit.ts';
+import { whyAddsEmptyServer } from './succession/new-members.ts';
 import { followerToEvictFirst, lastLeaderEvent } from './switchovers.ts';
 
 export interface ReviewContext {
@@ -366,6 +367,7 @@ export class Guard {
       async (snapshot, query) =>
         (await whyChangeRejected(object, next, snapshot, query)) ??
         (await whyStopLosesData(client, next, snapshot, query)) ??
+        (await whyAddsEmptyServer(client, next, snapshot)) ??
         whyCannotRejoin(client, next, snapshot),
     );
   }

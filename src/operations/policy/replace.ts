@@ -12,6 +12,7 @@ const whenScaledIn = (spec: KubeObject['spec']): unknown => spec?.persistentVolu
 /** Whether an update has a change that `whyChangeRejected` could object to. */
 export const mayBeRejected = ({ spec: before }: KubeObject, { spec: next }: KubeObject): boolean =>
   before?.replicas !== next?.replicas ||
+  before?.ordinals?.start !== next?.ordinals?.start ||
   (next?.replicas === 0 && whenScaledIn(before) !== whenScaledIn(next)) ||
   !deepEqual(before?.template?.spec?.containers, next?.template?.spec?.containers);
 

@@ -1,11 +1,11 @@
 // Reads what an earlier, unfinished restore or swap has left, for the decision in custody/recover.ts.
 
-import { hasGatedRollout } from '../../base/facts/gated-rollout.ts';
 import type { StatefulSet } from '../../../api/generated/types/apps.ts';
 import { parseTime } from '../../../base/time.ts';
 import { EVENTS, PODS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, OperationError } from '../../base/context.ts';
+import { hasGatedRollout } from '../../base/facts/gated-rollout.ts';
 import { nullIfMissing, unlessForbidden } from '../../base/reads.ts';
 import { namesOf, shellQuote } from '../../base/text.ts';
 import { isMarked } from '../../custody/created.ts';

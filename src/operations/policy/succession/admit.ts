@@ -4,14 +4,13 @@ import type { StatefulSet } from '../../../api/generated/types/apps.ts';
 import type { Pod } from '../../../api/generated/types/core.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { Client } from '../../../client/client.ts';
-import { PERSISTENT_VOLUME_CLAIMS, PODS, SERVICES, STATEFUL_SETS } from '../../../client/resources.ts';
+import { PERSISTENT_VOLUME_CLAIMS, PODS, STATEFUL_SETS } from '../../../client/resources.ts';
 import type { KubeObject, ResourceId } from '../../../schema/object.ts';
 import { isStatus } from '../../../schema/status.ts';
 import type { DataLocation, DataPolicy, PolicyStatus } from '../../base/data-policy.ts';
 import { DATA_POLICIES, protectedLocations, setsOf } from '../../base/data-policy.ts';
 import { setNameOf } from '../../base/facts/owner.ts';
 import { claimNames } from '../../base/facts/pod-facts.ts';
-import { selects } from '../../base/facts/selects.ts';
 import { nullIfMissing } from '../../base/reads.ts';
 import type { Reason } from '../../base/reason.ts';
 import { overrideCommand } from '../decision.ts';
@@ -22,7 +21,9 @@ import { withEvents } from '../status.ts';
 import { storeStatus } from '../store.ts';
 import type { Predecessor } from './decide.ts';
 import { isNamesake, mayReplace, whyReplaces } from './decide.ts';
+import { mayFollow } from './following.ts';
 import { stillHolds, withBeside } from './locations.ts';
+import { leadsTo, servesClientsOf, servicesIn } from './reach.ts';
 
 const MAX_TRIES = 5;
 
@@ -57,12 +58,13 @@ async function predecessorAt(
   const { metadata, spec } = workload as unknown as StatefulSet;
   const read = (resource: ResourceId, name: string): Promise<KubeObject | null> =>
     client.get<KubeObject>({ ...resource, namespace: metadata.namespace ?? '' }, name).catch(nullIfMissing);
-  const takenServices: string[] = [];
-  for (const name of new Set([location.statefulSet, location.serviceName].filter(Boolean))) {
-    const matchLabels = (await read(SERVICES, name))?.spec.selector;
-    if (matchLabels && selects({ matchLabels }, spec.template.metadata?.labels)) takenServices.push(name);
-  }
   const set = await read(STATEFUL_SETS, location.statefulSet);
+  const isOfDatabase = (service: KubeObject): boolean =>
+    [location.statefulSet, location.serviceName].includes(service.metadata.name ?? '') ||
+    (set !== null && servesClientsOf(service, set as unknown as StatefulSet));
+  const takenServices = (await servicesIn(client, metadata.namespace ?? ''))
+    .filter((service) => isOfDatabase(service) && leadsTo(service, spec.template.metadata?.labels))
+    .map((service) => service.metadata.name ?? '');
   const template = spec.volumeClaimTemplates?.[0]?.metadata.name;
   const own =
     template && (await read(PERSISTENT_VOLUME_CLAIMS, `${template}-${metadata.name}-${spec.ordinals?.start ?? 0}`));
@@ -72,6 +74,7 @@ async function predecessorAt(
     isPresent: set !== null && set.metadata.deletionTimestamp === undefined,
     hasPods: set?.spec.replicas > 0 || (await hasMemberOnClaim(client, metadata.namespace ?? '', location)),
     takenServices,
+    mayFollow: takenServices.length > 0 && (await mayFollow(client, workload)),
     findsOwnClaim: Boolean(own),
   };
 }

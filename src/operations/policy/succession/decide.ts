@@ -30,6 +30,8 @@ export interface Predecessor {
   readonly hasPods: boolean;
   /** Its Services that select the new workload's pods. */
   readonly takenServices: readonly string[];
+  /** It has such a Service, and its manifests may make it a replica. */
+  readonly mayFollow: boolean;
   /** The new workload's first member has a claim already. */
   readonly findsOwnClaim: boolean;
 }
@@ -80,10 +82,13 @@ function connectsTo({ statefulSet, serviceName }: DataLocation, set: StatefulSet
     .some((host) => names.includes(host) || host.match(/^(.*)-\d+$/)?.[1] === statefulSet);
 }
 
-/** Whether a workload adds members to the database: read replicas, or a node pool, rack or shard of a cluster. */
-function joins(location: DataLocation, set: StatefulSet, traits: Traits): boolean {
+/** Whether a workload's names suggest that it replicates the database. They prove nothing about its data. */
+const looksLikeReplica = (location: DataLocation, set: StatefulSet, { statefulSet, component }: Traits): boolean =>
+  REPLICA.test(statefulSet) || REPLICA.test(component) || connectsTo(location, set);
+
+/** Whether a workload adds a node pool, rack or shard to a cluster. */
+function joinsCluster(location: DataLocation, set: StatefulSet, traits: Traits): boolean {
   const { statefulSet: name, component, serviceName, image } = traits;
-  if (REPLICA.test(name) || REPLICA.test(component) || connectsTo(location, set)) return true;
   const { hasLeader = true, votes = false } = engineOf(set) ?? {};
   const isClustered = votes || !hasLeader;
   if (!isClustered || imageName(image).repository !== imageName(location.image).repository) return false;
@@ -149,9 +154,11 @@ function whyInItsPlace(set: StatefulSet, container: Container, found: Predecesso
   const { statefulSet: name, release } = traits;
   if (name === location.statefulSet) return 'it has the same name';
   if (mountsClaim(set, container, location.claim)) return `it runs ${location.protocol} too`;
-  if (joins(location, set, traits)) return undefined;
-  if (takenServices.length > 0) return `Service ${takenServices[0]} selects its pods`;
-  if (isSecondDatabase(traits, found)) return undefined;
+  if (joinsCluster(location, set, traits)) return undefined;
+  const isReplica = looksLikeReplica(location, set, traits);
+  if (takenServices.length > 0)
+    return isReplica && found.mayFollow ? undefined : `Service ${takenServices[0]} selects its pods`;
+  if (isReplica || isSecondDatabase(traits, found)) return undefined;
   if (release !== '' && release === location.release) return `it runs ${location.protocol} in the same release`;
   const isOfOtherRelease = release !== '' && location.release !== '';
   return isPresent || isOfOtherRelease || findsOwnClaim

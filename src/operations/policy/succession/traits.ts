@@ -14,8 +14,9 @@ import { managedBy } from '../../databases/day-two.ts';
 import { configuredIn } from '../../databases/directories.ts';
 import { databaseOf } from '../../databases/identify.ts';
 import { imageName } from '../../databases/image-name.ts';
+import { PROFILES } from '../../databases/index.ts';
 import { serverCommands } from '../../databases/launch.ts';
-import { PROFILE_ANNOTATION } from '../../databases/profile.ts';
+import { type DataProfile, PROFILE_ANNOTATION } from '../../databases/profile.ts';
 import { roleOf } from '../../databases/roles.ts';
 
 export const RELEASE_LABELS: readonly string[] = ['app.kubernetes.io/instance', 'release'];
@@ -39,6 +40,10 @@ export const protocolOf = ({ protocol, name }: Database): string => protocol ?? 
 /** The database of a workload's image, or else that of its profile annotation. */
 export const engineOf = (set: StatefulSet): Database | undefined =>
   databaseOf(set)?.database ?? managedBy(set.metadata.annotations?.[PROFILE_ANNOTATION]);
+
+/** Whether a new server of this profile takes writes on empty data, unless it is told to follow another. */
+export const startsAsLeader = (profile: DataProfile | undefined): boolean =>
+  PROFILES.some(({ name, votes, verdicts }) => name === profile?.name && !votes && !verdicts);
 
 export type Traits = Omit<
   DataLocation,

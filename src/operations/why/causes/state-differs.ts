@@ -1,6 +1,6 @@
-import { hasGatedRollout } from '../../base/facts/gated-rollout.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { causeForKinds } from '../../base/cause.ts';
+import { hasGatedRollout } from '../../base/facts/gated-rollout.ts';
 import { revisionLabel, unreadyFor } from '../../base/facts/pod-facts.ts';
 import { setFacts } from '../../base/facts/set-facts.ts';
 import { lacksPods, podsOfWorkload, replicaCounts, SERVING_KINDS, sinceSpecWrite } from '../../base/facts/workloads.ts';
