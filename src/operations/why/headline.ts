@@ -1,4 +1,5 @@
 import type { Evidence } from '../base/evidence.ts';
+import { hasGatedRollout } from '../base/facts/gated-rollout.ts';
 import { topologyOf, topologyText, unusable } from '../base/facts/node-facts.ts';
 import { isDone, isReady, isTerminating, unreadyFor } from '../base/facts/pod-facts.ts';
 import { endpointsOf } from '../base/facts/service-facts.ts';
@@ -74,7 +75,10 @@ export function headline(
 const readyText = (ready: number, desired: number): string => `${ready} of ${counted(desired, 'pod')} ready`;
 
 function replicasLine(subject: Subject, world: World): string {
-  const { ready, desired, updated, current } = replicaCounts(subject, world.find(subject)!);
+  const object = world.find(subject)!;
+  const { desired, updated, current, ...counts } = replicaCounts(subject, object);
+  const set = hasGatedRollout(object) ? world.statefulSet(subject.namespace, subject.name) : undefined;
+  const ready = set ? setFacts(set, world).members.filter(({ pod }) => pod && isReady(pod)).length : counts.ready;
   return `${readyText(ready, desired)}${updated < current ? `, ${updated} of ${current} updated` : ''}`;
 }
 
