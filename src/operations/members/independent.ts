@@ -8,7 +8,7 @@ import { REPLICATION } from '../databases/vocabulary.ts';
 import { responds } from './verdicts.ts';
 
 /** A StatefulSet annotation. With `true`, its members are meant to be separate databases, which the clients choose among. */
-export const INDEPENDENT_ANNOTATION = 'perdure.dev/independent-members';
+const INDEPENDENT_ANNOTATION = 'perdure.dev/independent-members';
 
 export const isDeclaredIndependent = ({ metadata }: Pick<StatefulSet, 'metadata'>): boolean =>
   metadata.annotations?.[INDEPENDENT_ANNOTATION] === 'true';

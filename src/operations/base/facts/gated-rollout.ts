@@ -4,5 +4,5 @@ import type { KubeObject } from '../../../schema/object.ts';
 export const RECONCILING = { type: 'Reconciling', status: 'True', reason: 'DataPolicyRollout' } as const;
 
 /** Whether `readyReplicas` and `availableReplicas` may omit a member that serves, so that pipelines keep waiting. */
-export const hasGatedRollout = ({ status }: Partial<Pick<KubeObject, 'status'>>): boolean =>
+export const hasGatedRollout = ({ status }: KubeObject): boolean =>
   (status?.conditions ?? []).some(({ reason }: { readonly reason?: string }) => reason === RECONCILING.reason);
