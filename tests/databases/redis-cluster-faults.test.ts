@@ -25,6 +25,17 @@ const server = {
   readinessProbe: { tcpSocket: { port: 6379 }, periodSeconds: 2 },
   volumeMounts: [{ name: 'data', mountPath: '/data' }],
 };
+/** A power cut can leave an end of the append-only file that Redis refuses to load. */
+const checker = {
+  name: 'check-aof',
+  image: server.image,
+  command: [
+    'sh',
+    '-c',
+    'for f in /data/appendonlydir/*.incr.aof; do [ ! -s $f ] || echo y | redis-check-aof --fix $f; done',
+  ],
+  volumeMounts: server.volumeMounts,
+};
 const SET = {
   apiVersion: 'apps/v1',
   kind: 'StatefulSet',
@@ -40,6 +51,7 @@ const SET = {
         terminationGracePeriodSeconds: 2,
         nodeSelector: { [PLACE]: 'here' },
         securityContext: { runAsUser: 999, runAsGroup: 999, fsGroup: 999 },
+        initContainers: [checker],
         containers: [server],
       },
     },
@@ -63,6 +75,12 @@ let cluster: Cluster;
 const cli = async (kube: Kube, pod: string, ...words: string[]): Promise<string> =>
   (await kube.ok(['exec', pod, '--', 'redis-cli', ...words], { timeoutMs: 30_000 })).trim();
 const podsOf = async (kube: Kube) => (await kube.json(['get', 'pods'])).items;
+
+/** How many of the lowest slots the new shard has. Their first owner has those up to 5460. */
+async function movedSlots(kube: Kube): Promise<number> {
+  const [, last = '0'] = /connected 0(?:-(\d+))?\b/.exec(await cli(kube, 'db-1', 'CLUSTER', 'NODES'));
+  return last === '5460' ? 0 : Number(last) + 1;
+}
 
 /** Scales the StatefulSet, with its new pods on one node. */
 async function grow(kube: Kube, replicas: number, node: number): Promise<void> {
@@ -144,14 +162,14 @@ describe.skipIf(!kubectl)('a rebalancing of a Redis Cluster', () => {
         expect(fault.status).toBe('injected');
         const isFailing = async () => /\bfail\b/.test(await cli(kube, 'db-1', 'CLUSTER', 'NODES'));
         if (name === 'partition') await until('the cluster has noticed', isFailing);
+        const hasMoved = async () => (await movedSlots(kube)) > slot;
+        if (name === 'power cut' && round % 2 === 1) await until('the replica has the slot', hasMoved);
         await faults.heal(fault.id);
         console.log(`${name} ${++round}: slot ${slot}, from ${from.metadata.name} to ${to.metadata.name}`);
         move = round < ROUNDS ? await nextMove(kube, slot + 1) : undefined;
       }
       await eventually(async () => {
-        const [, last] = /connected 0-(\d+)/.exec(await cli(kube, 'db-1', 'CLUSTER', 'NODES'));
-        // The source began with the slots up to 5460.
-        expect(Number(last) >= SLOTS && Number(last) < 5460).toBe(true);
+        expect(await movedSlots(kube)).toBeGreaterThan(SLOTS);
         for (const tag of tags) expect(await cli(kube, 'db-1', '-c', 'EVAL', COUNT, '1', tag)).toBe(`${KEYS}`);
         for (const { metadata } of await podsOf(kube))
           expect(await cli(kube, metadata.name, 'CLUSTER', 'INFO')).toContain('cluster_state:ok');

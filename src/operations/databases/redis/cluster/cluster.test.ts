@@ -73,12 +73,18 @@ it("reshards through the pod's address, which the other members use as the targe
 });
 
 describe('the copy of the keys that are moving', () => {
-  const movingKeys = { targetId: 'id3', runId: 'first', ageSeconds: 5, path: '/data/perdure-moving-keys' };
+  const movingKeys = {
+    targetId: 'id3',
+    replicaIds: ['id7'],
+    runId: 'first',
+    ageSeconds: 5,
+    path: '/data/perdure-moving-keys',
+  };
   const next = (changes: Record<number, Partial<Node>>, layout = FOUR) =>
     nextToSettle(clusterOf(layout, 8, { 0: { movingKeys }, 3: { runId: 'first' }, ...changes }).nodes);
 
   it('is read from the survey', () => {
-    const text = `${MASTER}moving_keys:id3 first 5 /data/perdure-moving-keys\n`;
+    const text = `${MASTER}moving_keys:id3,id7 first 5 /data/perdure-moving-keys\n`;
     expect(nodeOf(peer('db-0'), text).movingKeys).toEqual(movingKeys);
     expect(nextToSettle(clusterOf(FOUR).nodes)).toBeUndefined();
   });
@@ -102,6 +108,13 @@ describe('the copy of the keys that are moving', () => {
     expect(next({ 3: { open: [8192] } }).unfinished).toBeUndefined();
     const afterFailover = next({ 3: { open: [12_288] } }, ['>4', 4096, 4096, 4096, 4096, '>1', '>2', '>3']);
     expect(afterFailover.unfinished).toMatchObject({ slot: 12_288, from: { name: 'db-4' }, to: { name: 'db-3' } });
+  });
+
+  it('has an open slot finished to the replica that has taken over from a target that stays down', () => {
+    const layout = [4096, 4096, 4096, '>7', '>0', '>1', '>2', 4096];
+    const { nodes } = clusterOf(layout, 8, { 0: { movingKeys, open: [0] } });
+    const { unfinished } = nextToSettle(nodes.filter(({ id }) => id !== 'id3'));
+    expect(unfinished).toMatchObject({ slot: 0, from: { name: 'db-0' }, to: { name: 'db-7' } });
   });
 
   it('waits for open slots to be closed, and for a person if it is old', () => {

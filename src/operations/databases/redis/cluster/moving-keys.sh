@@ -1,7 +1,7 @@
 # shellcheck shell=sh disable=SC2154
 # Keeps a copy of the keys that are about to leave this master. MIGRATE deletes a key as soon as the target has it in
 # memory, so the copy is the only durable one until the target has synced.
-#   keep "TARGET-ID RUN-ID" SLOT...  writes the copy
+#   keep "SHARD-IDS RUN-ID" SLOT...  writes the copy
 #   move-rest SLOT ADDRESS COUNT     moves the keys that are left in an open slot, COUNT at a time
 #   put-back SLOT                    creates each key of the slots before SLOT that its present master lacks
 #   persist                          returns once this member's data is on its disk

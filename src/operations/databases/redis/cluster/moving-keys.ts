@@ -44,13 +44,14 @@ export async function finishSlot(session: Session, { slot, from, to }: Unfinishe
 export function nextToSettle(nodes: readonly Node[]): Move | undefined {
   const holder = nodes.find(({ movingKeys }) => movingKeys !== undefined);
   if (holder?.movingKeys === undefined) return undefined;
-  const { targetId, runId, ageSeconds, path } = holder.movingKeys;
+  const { targetId, replicaIds, runId, ageSeconds, path } = holder.movingKeys;
   const migrating = nodes.filter(({ masterId }) => masterId === null).map(whyMigrating);
   const open = migrating.find((each) => each !== undefined);
   const target = nodes.find(({ id }) => id === targetId);
   const source = masterOf(holder, nodes);
-  if (open !== undefined)
-    return { kind: 'fix', why: open, unfinished: unfinishedSlot(source, target && masterOf(target, nodes)) };
+  const successor = nodes.find(({ id, slots }) => replicaIds.includes(id) && slots > 0);
+  const receiver = successor ?? (target && masterOf(target, nodes));
+  if (open !== undefined) return { kind: 'fix', why: open, unfinished: unfinishedSlot(source, receiver) };
   const unserved = whyNotServed(nodes);
   if (unserved !== undefined) return { kind: 'wait', why: unserved };
   const isIntact = target !== undefined && target.runId === runId && target.masterId === null;
@@ -63,8 +64,10 @@ export function nextToSettle(nodes: readonly Node[]): Move | undefined {
   return { kind: 'settle', holder, shards, putBackBefore: `${untouched}`, why: why.PuttingKeysBack({}) };
 }
 
-export const keepKeys = (session: Session, from: Node, to: Node, slots: number): Promise<string> =>
-  movingKeys(session, from, 'keep', `${to.id} ${to.runId}`, ...firstSlots(from, slots).map(String));
+export function keepKeys(session: Session, from: Node, to: Node, slots: number): Promise<string> {
+  const shard = [to, ...to.view.filter(({ masterId }) => masterId === to.id)].map(({ id }) => id);
+  return movingKeys(session, from, 'keep', `${shard.join()} ${to.runId}`, ...firstSlots(from, slots).map(String));
+}
 
 /** Whether each of `masters` still runs as it did, and all its replicas have received what it had then. */
 export function areReplicated(masters: readonly Node[], nodes: readonly Node[]): boolean {

@@ -27,6 +27,8 @@ interface Entry {
 /** The copy that a master keeps of the keys that are leaving it. */
 interface MovingKeys {
   readonly targetId: string;
+  /** The target's replicas, one of which has the moved keys if the target does not return. */
+  readonly replicaIds: readonly string[];
   /** The target's `runId` when the copy was made. */
   readonly runId: string;
   readonly ageSeconds: number;
@@ -87,8 +89,9 @@ function entryOf(line: string): Entry {
 }
 
 function movingKeysIn(text: string): MovingKeys | undefined {
-  const [, targetId, runId = '', age, path = ''] = /^moving_keys:(\S+) (\S+) (-?\d+) (.*)/m.exec(text) ?? [];
-  return targetId === undefined ? undefined : { targetId, runId, ageSeconds: Number(age), path };
+  const [, shard, runId = '', age, path = ''] = /^moving_keys:(\S+) (\S+) (-?\d+) (.*)/m.exec(text) ?? [];
+  const [targetId, ...replicaIds] = shard?.split(',') ?? [];
+  return targetId === undefined ? undefined : { targetId, replicaIds, runId, ageSeconds: Number(age), path };
 }
 
 function isOnClaim(directory: string | undefined, { container, pod }: Peer): boolean {
