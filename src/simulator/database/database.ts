@@ -286,8 +286,14 @@ export class Database {
     return {};
   }
 
-  /** Unlike etcd, it promotes a learner that is behind, so that a checker can see the request. */
+  /**
+   * Unlike etcd, it promotes a running learner that is behind, so that a checker can see the request. Only the leader can
+   * judge one that is down.
+   */
   giveVote(id: string): object {
+    const isDown = this.learners.has(id) && this.#copyOf(this.memberOf(id)).podUid === null;
+    if (isDown && !this.#caughtUp.has(id))
+      throw new Error('412: can only promote a learner member which is in sync with leader');
     if (this.#sinceMs === null || !this.learners.delete(id)) throw new Error('412: not a learner');
     this.voters.add(id);
     this.#rejoinedMs.set(this.memberOf(id), this.#clock.monotonic());
