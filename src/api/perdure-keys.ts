@@ -103,7 +103,7 @@ export const PERDURE_KEYS: readonly PerdureKey[] = [
     ['former-uids', 'PersistentVolumeClaim', 'UIDs', 'The UIDs that the claim had before its volume was swapped.', 'restore-in-place.md'],
     ['login-secret', 'StatefulSet, Deployment', '`NAME/KEY`', 'The Secret with the password of a migrated server that gets it only through an init container. A DataPolicy takes precedence.', 'reference/migrations.md#what-is-applied'],
     ['migrated-from', 'PersistentVolumeClaim, Service', 'workloads', 'Where its data was migrated from. Their backups are not restored in place.', 'reference/migrations.md#what-is-applied'],
-    ['kept-with', 'Service', 'the name of kept volumes', "The former chart's Service is deleted when these volumes are released.", 'reference/migrations.md#what-is-applied'],
+    ['kept-with', 'Service', 'the name of kept volumes', "Marks a Service of the former chart, which leads to the migrated database.", 'reference/migrations.md#what-is-applied'],
     ['suspended-by-migration', 'BackupSchedule', '`true`', 'The way back from an operator resumes this schedule.', 'reference/migrations.md#what-is-applied'],
     ['upgrade', 'StatefulSet', 'JSON', 'The images, backup and former update strategy of an unfinished upgrade.', 'upgrade.md#go-back'],
     ['recreating', 'StatefulSet', '`true`', 'Some pods are not updated yet.', 'recreate.md#how-it-works'],

@@ -185,7 +185,7 @@ async function run(subject: string, store: string, options: Options, command: Co
       const saved = await save(opened, context, namespace);
       return { result: saved, windows: options.reportFile && saved.status.log && (await windowsIn(opened, saved)) };
     });
-    const { holdsUntil, consistency } = result.status;
+    const { holdsUntil, consistency, format } = result.status;
     printResult(options, result, backupLines(result));
     const [warning] = result.retention === undefined ? [] : retentionWarnings(result.retention);
     return {
@@ -193,6 +193,7 @@ async function run(subject: string, store: string, options: Options, command: Co
       holdsUntil,
       ...windows,
       ...(consistency && { consistency }),
+      ...(format && { format }),
       ...(warning && { retentionWarning: warning.slice(0, MAX_MESSAGE_LENGTH) }),
     };
   });

@@ -361,6 +361,9 @@ spec:
                     consistency:
                       description: application-consistent, crash-consistent or live.
                       type: string
+                    format:
+                      description: The database's on-disk format. When it changes, earlier restore tests no longer count.
+                      type: string
                     retentionWarning:
                       description: Why older backups stay beyond spec.retention, and what to do.
                       type: string

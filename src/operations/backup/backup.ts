@@ -23,6 +23,7 @@ import type { Backup } from './format.ts';
 import { namesakesOf } from './history/histories.ts';
 import { clusterOf } from './history/lineage.ts';
 import { readHistories } from './history/rivals.ts';
+import { recordSuccession } from './history/successors.ts';
 import { checkNotReplaced, takeOver } from './history/takeovers.ts';
 import { renewSummary } from './log-summary/survey.ts';
 import { Records } from './records.ts';
@@ -254,6 +255,9 @@ export async function takeBackup(
   const saved = await save().catch(failed);
   const path = store.address(saved.metadata.name);
   await new Records(context).saved(saved, path);
+  await recordSuccession(context, store, saved).catch(({ message }: Error) =>
+    context.warn('next-step', `if this database was migrated, restore it by the name ${name} only: ${message}`),
+  );
   if (options.takeOver)
     await takeOverWith(context, store, saved).catch(failedTo(context, `${path} is saved, but has not taken over`));
   const pruned =

@@ -15,6 +15,21 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(folder, { recursive: true }));
 
+it("follows a migration from the old name to its successor's later backups", async () => {
+  const store = await openStore(folder);
+  const old = put(1, { status: { inventory: { claimUids: { 'data-db-0': 'c1' } } } }).metadata.name;
+  const next = put(3, { name: 'new-20260103t020000z', uid: 'u2', spec: { statefulSet: 'new' } });
+  const name = 'new-20260103t020000z';
+  writeFileSync(join(folder, name, 'backup.yaml'), JSON.stringify({ ...next, metadata: { ...next.metadata, name } }));
+  expect(await nameOf(store, 'db')).toBe(old);
+  await (await store.begin('successor.c1.new.name')).finish('#');
+  expect(await nameOf(store, 'db')).toBe(name);
+  expect([await nameOf(store, old), await nameOf(store, 'db', '2026-01-02T00:00:00Z')]).toEqual([old, old]);
+  // Another database takes the old name.
+  const other = put(2, { status: { inventory: { claimUids: { 'data-db-0': 'c9' } } } });
+  expect(await nameOf(store, 'db')).toBe(other.metadata.name);
+});
+
 /** A backup of a day of January. */
 function put(
   day: number,

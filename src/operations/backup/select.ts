@@ -3,13 +3,14 @@
 import { parseTime } from '../../base/time.ts';
 import { OperationError } from '../base/context.ts';
 import { listed } from '../base/text.ts';
-import { readBackups } from './catalog.ts';
+import { backupsIn, readBackups } from './catalog.ts';
 import { describedIn } from './description.ts';
 import type { Backup } from './format.ts';
 import type { Restoring } from './history/choose.ts';
 import { chooseHistory } from './history/choose.ts';
 import { hasSameSource, historyIdOf, isUsable, kindOf } from './history/histories.ts';
 import { Histories, readHistories } from './history/rivals.ts';
+import { successorsOf } from './history/successors.ts';
 import { isLater, type Reach } from './history/windows.ts';
 import { byAge, newestBefore } from './retention.ts';
 import type { BackupStore } from './stores/store.ts';
@@ -100,6 +101,25 @@ async function baseFor(
   return newest;
 }
 
+/** The name of `found`, or of a later backup that its database has under the name that a migration gave it. */
+async function newestAfterMigration(
+  store: BackupStore,
+  found: Backup,
+  moment: string | undefined,
+  choice: SourceChoice,
+  clusterOf: ClusterOf,
+): Promise<string> {
+  const { name, namespace } = found.metadata;
+  const isLaterHere = ({ metadata, status }: Backup): boolean =>
+    metadata.namespace === namespace &&
+    isLater(status.holdsUntil, found.status.holdsUntil) &&
+    (moment === undefined || !isLater(status.endedAt ?? status.holdsUntil, moment));
+  for (const successor of await successorsOf(store, found))
+    if ((await backupsIn(store, successor)).some(({ backup }) => isLaterHere(backup)))
+      return nameOf(store, successor, moment, { ...choice, sourceNamespace: namespace }, clusterOf);
+  return name;
+}
+
 /**
  * Resolves `given` to a backup name. `given` names either a backup or a workload. For a workload, the newest backup is
  * chosen.
@@ -127,6 +147,8 @@ export async function nameOf(
   const history = await historyFor(histories, choice, clusterOf, { isLatest: moment === undefined, accepted });
   const isGood = async (base: Backup): Promise<boolean> => choice.test === true || isUsable(store, base);
   const found = await baseFor(isGood, history, reaches, moment);
+  const followsMigration = !isNamed && !choice.test && choice.history === undefined;
+  if (found !== undefined && followsMigration) return newestAfterMigration(store, found, moment, choice, clusterOf);
   if (found !== undefined) return isNamed ? given : found.metadata.name;
   const { metadata, status } = history.at(-1)!;
   throw new OperationError(

@@ -113,6 +113,7 @@ export interface ScheduleStatus {
     readonly holdsUntil: string;
     readonly path?: string;
     readonly consistency?: string;
+    readonly format?: string;
     readonly retentionWarning?: string;
   };
   /** All writes up to this time are in the newest backup, or in the log that was archived after that backup. */
@@ -162,6 +163,8 @@ export interface RunReport {
   readonly path?: string;
   readonly holdsUntil?: string;
   readonly consistency?: string;
+  /** The on-disk format of the database that was backed up. */
+  readonly format?: string;
   /** The reason why some backups are kept longer than the retention rules require. */
   readonly retentionWarning?: string;
   readonly windows?: readonly RecoveryWindow[];

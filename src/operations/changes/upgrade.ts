@@ -1,4 +1,5 @@
 import { metadataHostsOf } from '../backup/metadata-store.ts';
+import { resumeBackups } from '../backup/restore/schedules.ts';
 import { commandLine } from '../base/commands.ts';
 import type { OperationContext } from '../base/context.ts';
 import type { Rollout } from '../base/facts/unfinished-upgrade.ts';
@@ -305,6 +306,10 @@ export async function upgrade(options: UpgradeOptions, context: OperationContext
         await giveUp(run, planned.view, planned.work.target, planned.run.context.signal.aborted);
     },
   });
+  if (result.done && result.keptVolumes.length > 0 && planned !== undefined)
+    await resumeBackups(planned.run.context, [{ namespace: options.namespace, set: planned.view.snapshot.facts.set }], {
+      wereLost: false,
+    });
   const { backup } = planned?.run.journal.state ?? {};
   const whole = backupMethodOf(planned?.view.snapshot.profile)?.partial ? undefined : backup;
   const wayBack = result.done

@@ -164,6 +164,7 @@ const status = observedStatus('What has run, and whether the objectives are met.
     path: text('The location to pass to perdure restore.'),
     holdsUntil: text('When it started.'),
     consistency: text('application-consistent, crash-consistent or live.'),
+    format: text("The database's on-disk format. When it changes, earlier restore tests no longer count."),
     retentionWarning: text('Why older backups stay beyond spec.retention, and what to do.'),
   }),
   holdsUntil: text('The time of the newest data in the store, in a backup or in the log.'),

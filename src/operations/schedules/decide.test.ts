@@ -389,3 +389,18 @@ it('starts after its own delay, and wakes up for that', () => {
   expect([at(0).status.tasks.backup.active, at(0).requeueMs]).toEqual([undefined, 15_000]);
   expect(at(15_000).status.tasks.backup.active.dueAt).toBe(rfc3339(START + 30 * MINUTE));
 });
+
+it('is not verified by the test of another major version, and asks for a new one', () => {
+  const { schedule, decide, end, reason, task } = scheduleWith({ test: { schedule: '0 4 * * 0' } });
+  schedule.metadata.annotations['perdure.dev/run-now'] = 'first';
+  decide(0);
+  end(MINUTE, 'backup', 'succeeded', { format: '16' });
+  end(2 * MINUTE, 'test', 'succeeded', { verified: true });
+  const backUp = (hours, format) => {
+    decide(hours * HOUR);
+    end(hours * HOUR + MINUTE, 'backup', 'succeeded', { format });
+    return [reason('Verified'), task('test').active !== undefined];
+  };
+  expect(backUp(1, '16')).toEqual(['TestPassed', false]);
+  expect(backUp(2, '17')).toEqual(['NoTestYet', true]);
+});

@@ -102,9 +102,17 @@ class Draft {
   }
 }
 
+/** A test of another major version says nothing about this one, so another is requested. */
+function forgetTests(draft: Draft): void {
+  const { lastTest: _test, verifiedAt: _verified, ...kept } = draft.status;
+  const { active } = draft.task('test');
+  draft.status = kept;
+  draft.change('test', { requested: 'Run', active: active && { ...active, outdated: true } });
+}
+
 function recordSuccess(draft: Draft, task: Task, run: ActiveRun, job: Extract<JobState, { report: RunReport }>): void {
   const { startedAt, endedAt, report } = job;
-  const { path, consistency, retentionWarning, onlyBaseVerified, rtoSeconds, harm } = report;
+  const { path, consistency, format, retentionWarning, onlyBaseVerified, rtoSeconds, harm } = report;
   const verified = report.verified === true || onlyBaseVerified === true;
   const lastSeconds = Math.ceil((parseTime(endedAt) - parseTime(startedAt)) / 1000);
   draft.change(task, { lastSuccessTime: endedAt, lastSeconds, silentRuns: undefined, error: undefined, harm });
@@ -129,12 +137,15 @@ function recordSuccess(draft: Draft, task: Task, run: ActiveRun, job: Extract<Jo
   // A node whose clock is ahead must not keep the schedule current.
   const holdsUntil = parseTime(reported) > parseTime(endedAt) + CLOCK_SKEW_MS ? startedAt : reported;
   if (!(parseTime(draft.status.holdsUntil) > parseTime(holdsUntil))) draft.set({ holdsUntil });
+  const earlier = draft.status.lastBackup?.format;
+  if (task === 'backup' && earlier !== undefined && (format ?? earlier) !== earlier) forgetTests(draft);
   if (task === 'backup')
     draft.set({
       lastBackup: {
         holdsUntil,
         ...(path && { path }),
         ...(consistency && { consistency }),
+        ...((format ?? earlier) && { format: format ?? earlier! }),
         ...(retentionWarning && { retentionWarning }),
       },
     });

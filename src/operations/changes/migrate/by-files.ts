@@ -132,9 +132,13 @@ async function stage(run: MigrationRun, move: FileMove) {
   await move.onEmpty?.(described, layout.copy);
   const adoption = await source.driver.adoption(source, described, layout.copy);
   const notes = [...adoption.notes, ...overrule(adoption.objections, options)];
+  const namesUser =
+    (container.securityContext?.runAsUser ?? set.spec.template.spec.securityContext?.runAsUser) !== undefined;
+  const user = namesUser || !adoption.serveOld ? undefined : Number(await empty.member.text(['id', '-u']));
   await empty.stop();
   return {
     ...layout,
+    user,
     id,
     set,
     profile,
@@ -154,7 +158,7 @@ type Staged = Awaited<ReturnType<typeof stage>>;
 async function adopt(
   run: MigrationRun,
   source: Source,
-  { set, profile, volume, described, adoption, claim, node }: Staged,
+  { set, profile, volume, described, adoption, claim, node, user }: Staged,
 ): Promise<Facts> {
   const { context, options } = run;
   const converter = await startConverterPod(
@@ -164,6 +168,7 @@ async function adopt(
       image: described.image,
       volumes: [volume],
       resources: memberResources(set),
+      user,
       recipe: { serveOld: adoption.serveOld ?? IDLE },
       patienceMs: options.pendingTimeoutMs ?? PENDING_MS,
     },

@@ -108,7 +108,7 @@ export async function planServices(
   const risks = [
     ...accepted(run, 'broken-connections', user, "Give it the Service's name first"),
     aliases.length > 0 &&
-      `${plural(aliases, 'Service')} ${listed(aliases.map(nameOf), 8)} will lead to the new server until you release the old volumes`,
+      `${plural(aliases, 'Service')} ${listed(aliases.map(nameOf), 8)} will lead to the new server from now on`,
     losesName && `the pod's own DNS name ${hostOf(source.set)} goes away`,
     replicas(own) > 0 && 'the new replicas start empty, and copy the primary',
     replicas(own) === 0 &&

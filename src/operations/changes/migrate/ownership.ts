@@ -3,6 +3,7 @@
 import type { KubeObject } from '../../../schema/object.ts';
 import { failedTo } from '../../base/context.ts';
 import { RESTORE_ANNOTATION } from '../../base/set-identity.ts';
+import { needsNewAddress } from '../../custody/migration/belongings.ts';
 import { addressOf, liveVersionOf, nameOf, putObject } from '../../workload/objects.ts';
 import { INSTANCE_LABEL } from '../../workload/owners.ts';
 import { isRejection } from '../../workload/pods/admit.ts';
@@ -70,6 +71,7 @@ export async function adopted(
     metadata: { ...metadata, managedFields: applied.metadata.managedFields ?? [] },
     ...(isRecreated && { spec: applied.spec }),
   };
-  if (live !== null && !isRecreated) await putObject(context, namespace, object, { dryRun: true }).catch(rejected);
+  if (live !== null && !isRecreated && !needsNewAddress(live, manifest))
+    await putObject(context, namespace, object, { dryRun: true }).catch(rejected);
   return object;
 }

@@ -12,7 +12,7 @@ import { firstLabels, keyOfObject } from '../../custody/migration/belongings.ts'
 import { quotasIn, whyPodsExceed } from '../../custody/quota.ts';
 import type { Part } from '../../custody/swap/volume-set.ts';
 import { backupMethodOf } from '../../databases/backup-methods.ts';
-import { rulesOf } from '../../databases/day-two.ts';
+import { rulesOf, upgradeOf } from '../../databases/day-two.ts';
 import type { Facts } from '../../databases/migration-driver.ts';
 import { seriesOf, versionIn } from '../../databases/upgrade-paths.ts';
 import { containerFor } from '../../members/select.ts';
@@ -24,7 +24,9 @@ import { podsIn } from '../../workload/pods/claims.ts';
 import { volumesOf } from '../../workload/volumes.ts';
 import { firstMember, isDeployment, podsOf, referenceTo } from '../../workload/workload.ts';
 import { type Run, refuse } from '../change.ts';
-import { overrule } from '../upgrade/prerequisites.ts';
+import { overrule, unmetPrerequisites } from '../upgrade/prerequisites.ts';
+import { sessionWith } from '../upgrade/session.ts';
+import { settingsOf } from '../upgrade/settings.ts';
 import { untilAnswering } from './arrival.ts';
 import { moveFiles } from './by-files.ts';
 import { checkSource } from './check-source.ts';
@@ -136,6 +138,25 @@ function imageNote({ profile, description: { version } }: Source, image: string)
   return `version ${version} is replaced by ${image}${has === gets ? '' : `${series} is converted, and the old version cannot take it back`}`;
 }
 
+/** Checks what `perdure upgrade` would check for the new image, if its tag has a version. @throws OperationError */
+async function checkUpgrade(run: Run, source: Source, destination: Destination): Promise<readonly string[]> {
+  const set = primaryOf(destination);
+  const { image = '' } = containerFor(set, destination.profile) ?? {};
+  const { version } = source.description;
+  const to = { image, version: versionIn(image) };
+  if (to.version === '') return [];
+  const hop = {
+    from: { image: source.image, version },
+    to,
+    members: [{ name: nameOf(source.pod), id: null, version, isOwn: true }],
+  };
+  const evidence = {
+    session: () => sessionWith(run.context, [source.set], source.profile),
+    settings: () => settingsOf(run, set, destination.objects),
+  };
+  return overrule(await unmetPrerequisites(upgradeOf(source.profile.name), hop, evidence, run.options), run.options);
+}
+
 export async function toManifests(run: MigrationRun, source: Source, parts: readonly Part[]): Promise<Method> {
   const destination = await planDestination(run, source, parts);
   const set = primaryOf(destination);
@@ -158,6 +179,7 @@ export async function toManifests(run: MigrationRun, source: Source, parts: read
     step: `copy the data to a new claim ${nameOf(destination.claim)}, stop ${referenceTo(source.set)}, copy the rest, compare, and start the new ${referenceTo(set)}`,
     risks: [
       imageNote(source, containerFor(set, destination.profile)?.image ?? ''),
+      ...(await checkUpgrade(run, source, destination)),
       ...destination.risks,
       ...ofServices,
       ...ofNetwork,

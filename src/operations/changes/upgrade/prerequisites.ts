@@ -20,16 +20,14 @@ export function overrule(objections: readonly Objection[], options: Acceptance):
   return refuse(open.map(({ why }) => why).join('. Also, ') + override);
 }
 
-/** Returns the notes for the plan. @throws OperationError if a prerequisite is unmet or unknown, and not accepted */
-export async function checkPrerequisites(
-  driver: UpgradeDriver,
+/** The prerequisites that are unmet or unknown, for an upgrade or a migration. */
+export async function unmetPrerequisites(
+  { prerequisites = [] }: UpgradeDriver,
   hop: Hop,
   evidence: Evidence,
   options: Acceptance,
-): Promise<readonly string[]> {
-  const { prerequisites = [], notes } = driver;
-  const ofImage = whyImageCannotTakeOver(driver, hop.from, hop.to);
-  const objections: Objection[] = ofImage === undefined ? [] : [{ why: ofImage, risk: 'unsupported-upgrade' }];
+): Promise<readonly Objection[]> {
+  const objections: Objection[] = [];
   for (const { question, risk, whyUnmet } of prerequisites.filter(({ applies }) => applies(hop))) {
     try {
       const why = await whyUnmet(hop, evidence);
@@ -42,7 +40,22 @@ export async function checkPrerequisites(
       });
     }
   }
-  return [...overrule(objections, options), ...(notes?.(hop) ?? [])];
+  return objections;
+}
+
+/** Returns the notes for the plan. @throws OperationError if a prerequisite is unmet or unknown, and not accepted */
+export async function checkPrerequisites(
+  driver: UpgradeDriver,
+  hop: Hop,
+  evidence: Evidence,
+  options: Acceptance,
+): Promise<readonly string[]> {
+  const ofImage = whyImageCannotTakeOver(driver, hop.from, hop.to);
+  const objections: readonly Objection[] = [
+    ...(ofImage === undefined ? [] : [{ why: ofImage, risk: 'unsupported-upgrade' as const }]),
+    ...(await unmetPrerequisites(driver, hop, evidence, options)),
+  ];
+  return [...overrule(objections, options), ...(driver.notes?.(hop) ?? [])];
 }
 
 export async function planPrerequisites(

@@ -6,9 +6,15 @@ import { namesNeeded } from '../../workload/references.ts';
 import type { Run } from '../change.ts';
 
 /** Returns the lines of a StatefulSet's ConfigMaps, and then those of its variables and commands. */
-export async function settingsOf({ context, options }: Run, set: StatefulSet): Promise<readonly string[]> {
-  const maps = [...namesNeeded(set).configMaps].map((name) =>
-    context.client.get<KubeObject>({ ...CONFIG_MAPS, namespace: options.namespace }, name).catch(nullIfMissing),
+export async function settingsOf(
+  { context, options }: Run,
+  set: StatefulSet,
+  planned: readonly KubeObject[] = [],
+): Promise<readonly string[]> {
+  const maps = [...namesNeeded(set).configMaps].map(
+    (name) =>
+      planned.find((each) => each.kind === 'ConfigMap' && each.metadata.name === name) ??
+      context.client.get<KubeObject>({ ...CONFIG_MAPS, namespace: options.namespace }, name).catch(nullIfMissing),
   );
   const { containers, initContainers = [] } = set.spec.template.spec;
   return [

@@ -1,25 +1,25 @@
 // Clients go on using the former Services until their own manifests change. A migration therefore points those Services
 // at the new server, and keeps Helm and Argo CD from deleting them.
 
-import type { Container } from '../../../api/generated/types/core.ts';
 import { SERVICES } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import type { Labels } from '../../../schema/selectors.ts';
 import type { Context } from '../../base/context.ts';
-import { isDone } from '../../base/facts/pod-facts.ts';
 import { selects } from '../../base/facts/selects.ts';
-import { commandLine } from '../../base/facts/settings.ts';
 import { containerFor } from '../../members/select.ts';
 import { liveVersionOf, nameOf, typed } from '../../workload/objects.ts';
-import { podsIn } from '../../workload/pods/claims.ts';
-import { deleteObject } from '../effects.ts';
-import { underLock } from '../permits.ts';
 import { type Migration, type Part, type Swap, setName, type VolumeSet } from '../swap/volume-set.ts';
 import { firstLabels, firstMemberLabel, keyOfObject } from './belongings.ts';
+import { KEEP_POLICY, keepThroughUninstall } from './helm-release.ts';
 
 /** Marks such a Service if it came with the former workload's chart. Its value is the name of the kept volumes. */
 const ALIAS_ANNOTATION = 'perdure.dev/kept-with';
-export const KEPT = { 'helm.sh/resource-policy': 'keep', 'argocd.argoproj.io/sync-options': 'Prune=false' };
+export const KEPT = {
+  ...KEEP_POLICY,
+  'argocd.argoproj.io/sync-options': 'Prune=false,Delete=false',
+  'argocd.argoproj.io/compare-options': 'IgnoreExtraneous',
+  'kustomize.toolkit.fluxcd.io/prune': 'disabled',
+};
 
 /** Where a Service sends its clients. */
 export interface Backend {
@@ -97,34 +97,19 @@ export async function redirectServices(
     };
     const alias = { ...recorded, metadata: { ...metadata, annotations }, spec };
     await (live === null ? context.client.create(services, alias) : context.client.update(services, alias));
-  }
-}
-
-/** Deletes the former chart's Services, which were kept together with these volumes. */
-export async function deleteAliases(context: Context, set: VolumeSet): Promise<void> {
-  const services = { ...SERVICES, namespace: set.namespace };
-  for (const service of (await context.client.list<KubeObject>(services)).items) {
-    const recorded = set.objects.find((each) => keyOfObject(each) === keyOfObject(service));
-    // A later chart may have taken the name over.
-    const isStillAlias = recorded !== undefined && chartOf(recorded) === chartOf(service);
-    if (!isStillAlias || service.metadata.annotations?.[ALIAS_ANNOTATION] !== setName(set)) continue;
-    const user = await podNaming(context, set.namespace, nameOf(service));
-    if (user === undefined) {
-      await deleteObject(context, services, service, underLock(context));
-      context.note(`Service ${nameOf(service)}, the database's former name, is deleted`);
-    } else
+    if (!(await keepThroughUninstall(context, incoming.namespace, alias).catch(() => false)))
       context.warn(
-        'left-behind',
-        `Service ${nameOf(service)} stays, because pod ${user} still names it. Delete it once no client does`,
+        'next-step',
+        `Helm's record could not be changed, so keep Service ${nameOf(alias)} out of any helm uninstall`,
       );
   }
 }
 
-/** A pod that has this host in its variables or arguments. */
-async function podNaming(context: Context, namespace: string, host: string): Promise<string | undefined> {
-  const pattern = new RegExp(String.raw`(?<![\w-])${host}(?![\w-])`);
-  const names = (container: Container): boolean =>
-    pattern.test([commandLine(container), ...(container.env ?? []).map(({ value }) => value)].join(' '));
-  return (await podsIn(context, namespace)).find((pod) => !isDone(pod) && pod.spec.containers.some(names))?.metadata
-    .name;
+/** Names the former Services that these volumes leave. They stay, because no search finds every client of a name. */
+export async function reportAliases(context: Context, set: VolumeSet): Promise<void> {
+  const { items } = await context.client.list<KubeObject>({ ...SERVICES, namespace: set.namespace });
+  for (const service of items.filter(({ metadata }) => metadata.annotations?.[ALIAS_ANNOTATION] === setName(set)))
+    context.note(
+      `Service ${nameOf(service)}, the database's former name, stays. You can delete it once no client uses it`,
+    );
 }

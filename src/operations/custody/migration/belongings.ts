@@ -100,3 +100,7 @@ export function withoutAddress(object: KubeObject): KubeObject {
   const { clusterIP: _, clusterIPs: __, ...spec } = object.spec;
   return { ...object, spec };
 }
+
+/** A Service cannot gain or lose its cluster IP by an update, so it has to be created again. */
+export const needsNewAddress = (live: KubeObject, wanted: KubeObject): boolean =>
+  live.kind === 'Service' && (live.spec.clusterIP === 'None') !== (wanted.spec.clusterIP === 'None');

@@ -75,7 +75,7 @@ export function checkNotMigrated(sets: readonly VolumeSet[], workload: KubeObjec
  */
 const ORIGINS_ANNOTATION = 'perdure.dev/migrated-from';
 
-const originsOf = ({ metadata }: KubeObject): readonly string[] =>
+export const originsOf = ({ metadata }: KubeObject): readonly string[] =>
   metadata.annotations?.[ORIGINS_ANNOTATION]?.split(',') ?? [];
 
 /** Notes on a new claim that its data comes from this workload and its `former` claim. */

@@ -3,6 +3,7 @@
 
 import { deepEqual } from '../../../base/json.ts';
 import { controllerOf } from '../../../client/meta.ts';
+import { SERVICES } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, OperationError } from '../../base/context.ts';
 import { selects } from '../../base/facts/selects.ts';
@@ -12,7 +13,9 @@ import { readPolicyOf } from '../../policy/reader.ts';
 import { detached, liveVersionOf, nameOf, putObject, restoreManagers, typed } from '../../workload/objects.ts';
 import { placeOf } from '../custodian.ts';
 import { withStates } from '../decide.ts';
+import { deleteObject } from '../effects.ts';
 import { updateLedger } from '../ledger.ts';
+import { underLock } from '../permits.ts';
 import { flagFor } from '../risks.ts';
 import {
   type Migration,
@@ -26,7 +29,7 @@ import {
   volumeNames,
 } from '../swap/volume-set.ts';
 import { aliasSpec, redirectServices } from './aliases.ts';
-import { firstLabels, keyOfObject, liveBelongings, withoutAddress } from './belongings.ts';
+import { firstLabels, keyOfObject, liveBelongings, needsNewAddress, withoutAddress } from './belongings.ts';
 import { externalServer } from './external.ts';
 import { moveProtection } from './protection.ts';
 import { hasSameLayout, latestMigration, successorText, updateOrigins } from './sides.ts';
@@ -68,6 +71,8 @@ export async function departureFor(
 async function putBelonging(context: Context, namespace: string, object: KubeObject): Promise<void> {
   const live = await liveVersionOf(context, namespace, object);
   if (live !== null && (controllerOf(live) || live.type === 'kubernetes.io/tls')) return;
+  if (live !== null && needsNewAddress(live, object))
+    await deleteObject(context, { ...SERVICES, namespace }, live, underLock(context));
   await putObject(context, namespace, live?.data ? { ...object, data: { ...live.data, ...object.data } } : object);
 }
 

@@ -22,7 +22,7 @@ import { placeOf, recordReplacing, returnLosses } from '../custodian.ts';
 import { withReturning, withStates } from '../decide.ts';
 import { deleteClaim } from '../effects.ts';
 import { updateLedger } from '../ledger.ts';
-import { deleteAliases } from '../migration/aliases.ts';
+import { reportAliases } from '../migration/aliases.ts';
 import { freeClaimNames, holdFormerNames } from '../migration/placeholders.ts';
 import { hasSameLayout, liveRivals, passOnSuccessor } from '../migration/sides.ts';
 import { closeExternal, departureFor, startSide } from '../migration/switch.ts';
@@ -195,7 +195,7 @@ export async function releaseSet(
     await updateLedger(context, placeOf({ ...set, workload: replacedIn(set) }), (ledger) =>
       withStates(ledger, names, undefined),
     );
-    await deleteAliases(context, set);
+    await reportAliases(context, set);
     await passOnSuccessor(context, set);
   }
   await forgetSet(context, set);

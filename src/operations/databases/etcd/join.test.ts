@@ -30,5 +30,5 @@ it.each([
     ],
   });
   const step = await join({ members, maxLag: 0 }, { member: 'db-1', state: 'adding' });
-  expect([step.progress.reason, promote.mock.calls.length]).toEqual([reason, name === '' ? 0 : 1]);
+  expect([step.why.reason, promote.mock.calls.length]).toEqual([reason, name === '' ? 0 : 1]);
 });

@@ -26,7 +26,7 @@ login() {
   [ -z "${PERDURE_TLS_CA:-}" ] || [ -n "${PERDURE_TLS_INSECURE:-}" ] || export PGSSLMODE=verify-ca PGSSLROOTCERT="$PERDURE_TLS_CA"
   [ -z "${PERDURE_TLS_CERT:-}" ] || export PGSSLCERT="$PERDURE_TLS_CERT" PGSSLKEY="${PERDURE_TLS_KEY:-}"
   # After a migration, the image's variable may name an ordinary account. This file then names the superuser.
-  if [ -z "${PERDURE_USERNAME:-}$admin" ] && [ -r "${lock%/*}/perdure-superuser" ]; then
+  if [ -z "$admin" ] && [ "${PERDURE_USERNAME:-${POSTGRES_USER:-}}" = "${POSTGRES_USER:-}" ] && [ -r "${lock%/*}/perdure-superuser" ]; then
     host=$socket
     if attempt "$(cat "${lock%/*}/perdure-superuser")" "$secret"; then return 0; fi
   fi

@@ -45,6 +45,8 @@ export interface Conversion extends Pick<Converter, 'product' | 'tool' | 'manage
 /** What the pod needs, for an upgrade or a migration. */
 type ConverterPod = Pick<Conversion, 'profile' | 'image' | 'volumes' | 'resources' | 'patienceMs'> & {
   readonly recipe: Pick<Recipe, 'serveOld'>;
+  /** The user of the new image, for a pod that names none. The old image may have another, who cannot read the files. */
+  readonly user?: number | undefined;
 };
 
 interface Place {
@@ -54,7 +56,7 @@ interface Place {
 }
 
 function podFor(
-  { profile, image, recipe, volumes, resources }: ConverterPod,
+  { profile, image, recipe, volumes, resources, user }: ConverterPod,
   { set, node, claimOf }: Place,
   requests: object,
 ): KubeObject {
@@ -63,7 +65,7 @@ function podFor(
   const common = {
     env,
     envFrom,
-    securityContext,
+    securityContext: user === undefined ? securityContext : { ...securityContext, runAsUser: user },
     imagePullPolicy,
     resources: { ...resources, requests },
     volumeMounts: [...volumeMounts.filter(({ name }) => volumes.includes(name)), { name: WORK, mountPath: `/${WORK}` }],

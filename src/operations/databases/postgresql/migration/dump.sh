@@ -44,6 +44,13 @@ inspect_source() {
   ask "select 'objection', 'a dump has no prepared transactions. Commit or roll back ' || gid from pg_prepared_xacts
     union all select 'progress', 'replication slot ' || slot_name from pg_replication_slots where slot_type = 'logical' and not temporary
     union all select 'progress', 'subscription ' || subname from pg_subscription"
+  # TimescaleDB needs a serial load between two calls of its own, and pg_cron a database with its final name.
+  all=$(ask "select oid from pg_database where $ordinary")
+  for oid in $all; do
+    sql -d "$(uri "$oid")" -c "select 'objection', 'this load cannot recreate the extension ' || extname
+      || '. Migrate with -f, which copies the files, or drop it first and set it up again afterwards'
+      from pg_extension where extname in ('timescaledb', 'pg_cron')"
+  done
   ask "select 'size', sum(pg_database_size(oid)) from pg_database where $ordinary"
 }
 
