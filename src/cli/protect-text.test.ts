@@ -31,7 +31,7 @@ it('summarizes the objects, with what happens to the data and what stays unprote
     '  Namespace tests, for restore tests',
     '  PersistentVolumeClaim backups (2Gi)',
     '  BackupSchedule db',
-    "    store      pvc:backups; not encrypted by Perdure; includes the pods' Secrets",
+    "    store      pvc:backups; not encrypted by Perdure; leaves out the values of the pods' Secrets",
     '    times      backup "0 2 * * *", test "0 4 * * 0" (UTC)',
     '    retention  keeps the last 3 backups and those needed for the last 14d, and deletes older ones',
     '  1 ServiceAccount, 2 Roles and 1 ClusterRole for the backup Jobs',

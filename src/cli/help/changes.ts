@@ -3,6 +3,7 @@ import type { Exits, Task } from './page.ts';
 const EXITS: Exits = {
   0: 'the change is complete, or nothing was left to do; or the plan was only printed',
   1: 'the change was refused, declined, failed or was interrupted',
+  2: 'the change is complete, but has found lost data, a locked-out client or another harm',
 };
 
 export const CHANGES: Task = {

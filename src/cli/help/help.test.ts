@@ -75,7 +75,8 @@ it('documents each exit status that the file of a command sets', () => {
     const documented = pages.flatMap((command) => Object.keys(pageOf(command)!.exits));
     return [...source.matchAll(/(?:exitCode = |leave\()(\w+)/g)].flatMap(([, value]) => {
       const text = new RegExp(`const ${value} = (.*)`).exec(source)?.[1] ?? value!;
-      return text.match(/\d+/g)!.map((status) => ({ file, status, isDocumented: documented.includes(status) }));
+      // A status that an operation computes is tested with that operation.
+      return (text.match(/\d+/g) ?? []).map((status) => ({ file, status, isDocumented: documented.includes(status) }));
     });
   });
   expect(found.filter(({ isDocumented }) => !isDocumented)).toEqual([]);

@@ -42,6 +42,7 @@ export const PROTECTION: Task = {
       exits: {
         0: 'the backup is in the store, but not tested yet; or the list, dry run or pruning is complete',
         1: 'the command was refused, failed or was interrupted',
+        2: 'the backup is in the store, but lacks some data, or a restore will have nothing to compare it with',
       },
     },
     restore: {
@@ -88,7 +89,11 @@ export const PROTECTION: Task = {
         'Go back to kept volumes': 'perdure volumes use NAME -n shop',
         'Go back without the writes since then': 'perdure volumes use NAME -n shop --accept later-writes',
       },
-      exits: { 0: 'the workload has those volumes again', 1: 'the command was refused, failed or was interrupted' },
+      exits: {
+        0: 'the workload has those volumes again',
+        1: 'the command was refused, failed or was interrupted',
+        2: 'it has them, but a login or replication no longer works',
+      },
     },
     'volumes release': {
       examples: { 'Delete kept volumes for good': 'perdure volumes release NAME -n shop' },
