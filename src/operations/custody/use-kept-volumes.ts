@@ -29,6 +29,7 @@ import { accepting, accepts, flagFor } from './risks.ts';
 import { confirmServing } from './swap/confirm.ts';
 import { warnOfImmutableFields, warnOfNamedClaims } from './swap/immutable-fields.ts';
 import { withSwapLock } from './swap/lock.ts';
+import { loginsToKeep, reportOldLogins } from './swap/old-logins.ts';
 import { checkCanStop } from './swap/preflight.ts';
 import { examineReplicas } from './swap/replica-data.ts';
 import { checkReplicaSets, returnReplicaSets, startReplicaSets, stopReplicaSets } from './swap/replica-sets.ts';
@@ -194,8 +195,9 @@ async function putIntoService({ context, set, sets, takeOver, commit }: Locked, 
 export async function useWorkloadVolumes(options: UseVolumesOptions, given: OperationContext): Promise<UsedVolumes> {
   const accept = [...(options.accept ?? []), ...(options.discard ? (['volatile-data'] as const) : [])];
   const context = accepting(lending(contextOf(given)), { ...options, accept });
-  const { set, kept } = await locked(context, 'use', options, async (found) => ({
+  const { set, logins, kept } = await locked(context, 'use', options, async (found) => ({
     set: found.set,
+    logins: found.set && (await loginsToKeep(context, found.set)),
     kept: await putIntoService(found, options),
   }));
   const lock = lockFor('use', options);
@@ -208,6 +210,7 @@ export async function useWorkloadVolumes(options: UseVolumesOptions, given: Oper
   if (manifest.spec.replicas === 0)
     context.note(`${workload} is scaled to 0, as it was when these volumes were replaced`);
   else await withSwapLock(context, lock, null, (within) => confirmUse(within, options, manifest, kept, set?.createdAt));
+  if (logins !== undefined) await reportOldLogins(context, namespace, manifest, logins);
   return { workload, ...(kept && { kept: setName(kept) }), warnings: context.warnings };
 }
 

@@ -66,3 +66,10 @@ export const prefixed =
   (...prefixes: readonly string[]) =>
   (...names: readonly string[]) =>
     names.flatMap((name) => prefixes.map((prefix) => `${prefix}_${name}`));
+
+/** Stands for the role that replicas log in as, if only a script names it. */
+export const REPLICATION_ROLE = '(replication)';
+
+/** Whether the user of a convention may be the account with this name. */
+export const standsFor = (user: string, name: string): boolean =>
+  user === name || (user === REPLICATION_ROLE && /repl|standby/i.test(name));

@@ -108,6 +108,16 @@ export interface BackupProfile {
    * gets this one instead. Only built-in profiles have it.
    */
   readonly adoptPassword?: Command;
+  /** Carries the logins of a running database over to loaded files. Only built-in profiles have it. */
+  readonly logins?: {
+    /**
+     * Prints a row for each account: `account`, its name in hex, 00 and its host or database in hex, 1 if it may log in,
+     * and its credentials as one word. A row `identity` has the database's own ID. Anything else is only for `write`.
+     */
+    readonly read: Command;
+    /** Reads a line that says whether to `lock` or `keep` all other accounts, and then the output of `read`. */
+    readonly write: Command;
+  };
   /** The accounts that `adoptPassword` is run for, besides those that the database's `AccountDriver` finds. */
   readonly accounts?: AccountDriver['conventions'];
   /** Removes the files that only the first start needed. */

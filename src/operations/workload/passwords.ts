@@ -36,6 +36,11 @@ async function storedAccounts(context: Context, { set, profile }: Workload): Pro
   });
 }
 
+/** The users whose passwords are in the Secrets of the database's pods. */
+export async function usersWithSecrets(context: Context, workload: Workload): Promise<readonly string[]> {
+  return ((await storedAccounts(context, workload).catch(unlessForbidden)) ?? []).map(({ user }) => user);
+}
+
 /** What is known about the passwords that restored data has. */
 export interface EarlierPasswords {
   /** Whether the Secret may have had another password when the data was saved. Only then is the database changed. */

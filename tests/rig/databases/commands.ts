@@ -21,6 +21,7 @@ export interface Restored {
   readonly rpoSeconds: number;
   readonly rtoSeconds: number;
   readonly rpoFrom: string;
+  readonly keptVolumes?: string;
   readonly logPieces: number;
   readonly text: string;
   readonly warnings: readonly string[];

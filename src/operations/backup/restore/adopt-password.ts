@@ -8,6 +8,10 @@ import { nameOf } from '../../workload/objects.ts';
 import { type EarlierPasswords, mayHaveChangedSince } from '../../workload/passwords.ts';
 import type { Member } from '../../workload/transfer/member.ts';
 import { type Login, loginsOf, textIn } from './access/accounts.ts';
+import { type ClientLogin, clientLogins } from './access/clients.ts';
+import { confirmLogins, keepsLogins, writePresentLogins } from './access/present-logins.ts';
+import type { Workload } from '../../workload/database.ts';
+import { standsFor } from '../../databases/account-driver.ts';
 import type { DatabaseRun, Run } from './run.ts';
 
 const sourcesIn = (objects: readonly KubeObject[]): Sources =>
@@ -32,23 +36,43 @@ export const earlierPasswords = (run: Run): EarlierPasswords => ({
   of: ({ secret }) => textIn(sourcesIn(run.stored.manifests), secret),
 });
 
+const secretsOf = ({ target }: Run): Sources => sourcesIn([...target.peers, ...target.objects]);
+
+/** The logins of clients, for the accounts that the replaced database has not described. */
+async function loginsOfClients({ context, target, found }: Run): Promise<readonly ClientLogin[]> {
+  if (target.test || target.replacesNothing || target.oldSecrets || !target.commands?.logins) return [];
+  const isDescribed = ({ user }: Login): boolean => found.logins?.accounts.some((each) => each.user === user) === true;
+  return (await clientLogins(context, target)).filter((each) => !isDescribed(each));
+}
+
 export async function adoptPassword(
   run: DatabaseRun,
   loader: Member,
   locations: Readonly<Record<string, string>>,
 ): Promise<void> {
-  const { context, target } = run;
+  const { context, target, stored } = run;
   const command = target.commands.adoptPassword;
   if (command === undefined) return;
-  const sources = sourcesIn([...target.peers, ...target.objects]);
-  const logins = loginsOf(target, sources);
+  await writePresentLogins(run, loader, locations);
+  const sources = secretsOf(run);
+  const own = loginsOf(target, sources).map((each) => ({ ...each, password: textIn(sources, each.secret) ?? '' }));
+  const logins = [...own, ...(await loginsOfClients(run))];
   for (const login of logins.filter((each) => logins.find(({ user }) => user === each.user) === each)) {
-    const { user, secret } = login;
-    const password = textIn(sources, secret) ?? '';
-    const isOneLine = /^[^\n]+$/.test(password) && !user.includes('\n');
-    if (!isOneLine || (await isAsSaved(run, login, password))) continue;
+    const { user, secret, password } = login;
+    if (!/^[^\n]+$/.test(password) || user.includes('\n')) continue;
+    const mayDiffer = own.includes(login)
+      ? !(await isAsSaved(run, login, password))
+      : await mayHaveChangedSince(context, target.namespace, secret.name, stored.backup.status.holdsUntil);
+    if (!mayDiffer) continue;
     await loader
       .run(command, locations, { input: Readable.from([Buffer.from(`${user}\n${password}\n`)]) })
       .catch(failedTo(context, `the restored data could not be given the password in ${keyText(secret)}`));
   }
+}
+
+/** Checks the accounts of the running database whose passwords are in no Secret. */
+export async function checkOtherAccounts(run: Run, workload: Workload): Promise<void> {
+  if (!keepsLogins(run)) return;
+  const logins = [...loginsOf(run.target, secretsOf(run)), ...(await loginsOfClients(run))];
+  await confirmLogins(run, workload, (name) => logins.some(({ user }) => standsFor(user, name)));
 }

@@ -17,6 +17,7 @@ import { watchingHelpers } from '../../workload/pods/stall-watch.ts';
 import { until } from '../../workload/pods/wait.ts';
 import { referenceTo } from '../../workload/workload.ts';
 import type { Backup } from '../format.ts';
+import { notePresentLogins } from './access/present-logins.ts';
 import { currentOf, placeOf, replacedClaims, workloadsOf } from './in-place.ts';
 import { withMovers } from './load-volumes.ts';
 import type { Run } from './run.ts';
@@ -88,6 +89,7 @@ export async function stopAndCopy(run: Run): Promise<void> {
   await journal.lock();
   if (current !== null) await recordReplaced(run, current);
   else if (journal.state.replaced === undefined) await recordReplacing(context, placeOf(target), []);
+  await notePresentLogins(run);
   const { replaced, safetyCopy: earlier } = journal.state;
   const replicas = replaced?.replicas ?? (current ?? set).spec.replicas ?? 1;
   if (current !== null) await stopReplicaSets(context, current);

@@ -4,6 +4,7 @@ import type { StatefulSet } from '../../base/observed.ts';
 import type { Recorded } from '../../custody/created.ts';
 import type { Journal } from '../../custody/journal.ts';
 import type { MemberFacts } from '../../members/index.ts';
+import type { Logins } from '../../workload/logins.ts';
 import type { Omission } from '../../workload/survey.ts';
 import type { StoredBackup } from '../stored.ts';
 import type { Check } from './checks.ts';
@@ -62,6 +63,8 @@ export interface Run extends Pick<Recorded, 'adaptPod'> {
     checks: Check[];
     /** The workload that an overwrite has scaled to 0, and a handler for failures that leave its claims intact. */
     stopped?: { readonly scaled: KubeObject | null; startAgain(why: string): (error: unknown) => Promise<never> };
+    /** Those of the replaced database. */
+    logins?: Logins | undefined;
     member?: string;
     received?: number | null;
     commit?: MemberFacts['commit'];

@@ -27,7 +27,7 @@ import { type Member, memberOf } from '../../workload/transfer/member.ts';
 import { firstMember, isDeployment, podsOfDeployment, resourceOf } from '../../workload/workload.ts';
 import { isPartner } from '../joint.ts';
 import { joinReplicaSet, joinStatefulSet, releaseLoader } from './adopt.ts';
-import { earlierPasswords } from './adopt-password.ts';
+import { checkOtherAccounts, earlierPasswords } from './adopt-password.ts';
 import { restoreAccess } from './driver.ts';
 import { locationsOf, membersOf, stopLoaders } from './load.ts';
 import { applyPolicy } from './place.ts';
@@ -242,6 +242,7 @@ export async function startOthers(run: Run): Promise<void> {
   if (!target.test) await endInheritedLosses(context, { namespace, workload: live });
   warnOfBlockedCommits(run, replicas);
   if (replicas > 0) await ensureLogins(context, workload, earlierPasswords(run));
+  if (replicas > 0) await checkOtherAccounts(run, workload);
   // A user may have scaled the StatefulSet since an earlier run of this restore, so scale up only if the replica count
   // is still 1.
   if (replicas > 1 && live.spec.replicas === 1) await client.patch(sets, name, 'merge', { spec: { replicas } });

@@ -20,6 +20,8 @@ export interface Recovered {
 export interface RestoreState extends RestoreRecord {
   /** True once the backup driver's `restore` has finished, so that a resumed restore does not call it again. */
   readonly isImported?: boolean;
+  /** True once the loaded data has the logins of the database that it replaces. */
+  readonly hasPresentLogins?: boolean;
   readonly recovered?: Recovered;
   /** The results of checking the loaded files. */
   readonly checks?: readonly Check[];

@@ -3,6 +3,7 @@ import { counted, listed, namesOf, plural } from '../../base/text.ts';
 import { referenceTo } from '../../workload/workload.ts';
 import { isPartner } from '../joint.ts';
 import { isSecret } from '../secret-outlines.ts';
+import { keepsLogins, notePresentLogins } from './access/present-logins.ts';
 import { checkMembers, checkNotSplit } from './check-members.ts';
 import { checkFiles, checkServer } from './checks.ts';
 import { checkChecksums, verifiesWhileLoading } from './checksums.ts';
@@ -40,7 +41,7 @@ const on =
   (run: Run): Promise<void> =>
     work({ ...run, target });
 
-function databaseSteps(target: DatabaseTarget, { stored, pieces, at, verify }: Planned): readonly Step[] {
+function databaseSteps(target: DatabaseTarget, { stored, pieces, at, verify, undoes }: Planned): readonly Step[] {
   const { storage, commands } = target;
   const claims = [...storage.newClaims, ...storage.otherClaims].map(
     ({ metadata, spec }) => `claim ${metadata.name} (${spec.resources?.requests?.storage})`,
@@ -79,10 +80,13 @@ function databaseSteps(target: DatabaseTarget, { stored, pieces, at, verify }: P
       commands.recover,
       judging('recover', `recover the database${at !== undefined && pieces.length > 0 ? ` to ${at}` : ''}`, recover),
     ),
-    ...when(commands.adoptPassword && target.objects.some(isSecret), {
+    ...when(commands.adoptPassword && (target.objects.some(isSecret) || keepsLogins({ target, undoes })), {
       name: 'password',
-      description: 'give the data the passwords that the Secrets have',
-      run: on(target, updatePassword),
+      description: 'give the data the present passwords',
+      run: on(target, async (run) => {
+        await notePresentLogins(run);
+        await updatePassword(run);
+      }),
     }),
     ...when(target.quiet?.command, {
       name: 'quiet',

@@ -24,6 +24,7 @@ import { nameOf } from '../../workload/objects.ts';
 import { claimIn, podsIn } from '../../workload/pods/claims.ts';
 import { whyCannotStop } from '../../workload/pods/dead-nodes.ts';
 import { podsOf } from '../../workload/workload.ts';
+import { notePresentLogins } from './access/present-logins.ts';
 import { currentOf } from './in-place.ts';
 import { changedObjects, prepare } from './place.ts';
 import type { Run } from './run.ts';
@@ -45,6 +46,8 @@ async function recordSwap(run: Run): Promise<Swap> {
   const current = await currentOf(context, target);
   // Loading may have taken hours.
   if (current !== null) await checkCanStop(context, current);
+  // A login that has changed since the data got them is reported at the end.
+  await notePresentLogins(run);
   const volatile = await saveVolatileData(run);
   const swap = { ...journal.state.swap!, volatilePod: volatile?.pod };
   if (volatile?.address !== undefined) await journal.save({ swap, safetyCopy: volatile.address });

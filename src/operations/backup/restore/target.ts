@@ -126,6 +126,8 @@ export interface Target extends ChosenVolumes {
   readonly peers: readonly KubeObject[];
   /** The Secrets that the target has, and that stay as they are. */
   readonly keptSecrets: readonly string[];
+  /** True if the user chose to go back to the passwords of the backup. */
+  readonly oldSecrets: boolean;
   /** The Secrets that overwrite any of the same name. */
   readonly replacedSecrets: readonly string[];
   /** How the database's background work is turned off, in a test or a copy. */
@@ -256,7 +258,7 @@ export async function targetOf(
   const { oldSecrets = false, earlierSecrets: earlier = [] } = choices;
   const isRenamed = (choices.name ?? spec.statefulSet) !== spec.statefulSet;
   const place = { namespace, test, inPlace, isRenamed, oldSecrets };
-  if (oldSecrets && ![...stored.manifests, ...(choices.peers ?? [])].some(hasValues))
+  if (oldSecrets && !inPlace && ![...stored.manifests, ...(choices.peers ?? [])].some(hasValues))
     throw new OperationError(`${address} has no values of Secrets. Nothing was changed. Omit --old-secrets`);
   const profile = await profileIn(context, stored.manifests, backup);
   const commands = restoreMethodOf(profile, backup);
@@ -391,6 +393,7 @@ export async function targetOf(
     changed: [...apart.changed, ...changed],
     quiet,
     replacesSource,
+    oldSecrets,
     keptSecrets: kept,
     replacedSecrets: replacing,
     storage,

@@ -8,11 +8,9 @@ text() { printf "convert_from(decode('%s', 'hex'), 'SQL_ASCII')" "$(printf %s "$
 role=$(text "$name")
 [ "$name" != "$REPLICATION_ROLE" ] || role="(select min(rolname::text) from pg_authid
     where rolreplication and not rolsuper and rolpassword is not null and rolname ~* 'repl|standby' having count(*) = 1)"
-said=$(printf '%s\n' "do \$\$ declare account record; begin
+change_roles "do \$\$ declare account record; begin
   for account in select rolname, rolpassword from pg_authid where rolname = $role and rolpassword is not null loop
     perform set_config('password_encryption', case when account.rolpassword like 'md5%' then 'md5' else 'scram-sha-256' end, true);
     execute format('alter role %I password %L', account.rolname, $(text "$password"));
   end loop;
-end \$\$;" | $as postgres --single -j "$@" -c exit_on_error=on -c synchronous_commit=local -c default_transaction_read_only=off \
-  -c log_error_verbosity=terse -c log_min_error_statement=panic template1 2>&1) ||
-  { printf '%s\n' "$said" | grep -E 'FATAL|PANIC|^postgres:' >&2; exit 1; }
+end \$\$;" "$@"

@@ -1,8 +1,12 @@
+import { REPLICATION_ROLE } from '../account-driver.ts';
 import type { BackupProfile } from '../backup-profile.ts';
 import { assign, ROWS, shell, WATCHDOG } from '../shell/script.ts';
 import adoptPassword from './adopt-password.sh?raw' with { type: 'text' };
 import amcheck from './amcheck.sh?raw' with { type: 'text' };
 import amcheckSql from './amcheck.sql?raw' with { type: 'text' };
+import changeRoles from './change-roles.sh?raw' with { type: 'text' };
+import readLoginsSql from './read-logins.sql?raw' with { type: 'text' };
+import writeLogins from './write-logins.sh?raw' with { type: 'text' };
 import copy from './copy.sh?raw' with { type: 'text' };
 import count from './count.sh?raw' with { type: 'text' };
 import countSql from './count.sql?raw' with { type: 'text' };
@@ -96,8 +100,8 @@ const recovery = (action: 'promote' | 'shutdown'): readonly string[] =>
     '{settings}',
   );
 
-/** Stands for the role that replicas log in as, if only a script names it. */
-const REPLICATION_ROLE = '(replication)';
+const onRoles = (...scripts: readonly string[]): readonly string[] =>
+  onFiles([programs, CONVENTIONS, singleUser, changeRoles, ...scripts], '', '', '{settings}');
 
 const login = (password: string, user: string, defaultUser: string) => ({
   passwords: [password],
@@ -134,12 +138,11 @@ export const postgresqlBackup: BackupProfile = {
   load: onFiles([load]),
   recover: recovery('promote'),
   archivesItself: ({ archive_mode: mode = 'off' }) => mode !== 'off',
-  adoptPassword: onFiles(
-    [programs, CONVENTIONS, singleUser, assign('REPLICATION_ROLE', REPLICATION_ROLE), adoptPassword],
-    '',
-    '',
-    '{settings}',
-  ),
+  adoptPassword: onRoles(assign('REPLICATION_ROLE', REPLICATION_ROLE), adoptPassword),
+  logins: {
+    read: inServer([assign('SCRIPT', readLoginsSql), 'database=postgres', 'run_sql "$SCRIPT"']),
+    write: onRoles(writeLogins),
+  },
   accounts: [
     login('PATRONI_SUPERUSER_PASSWORD', 'PATRONI_SUPERUSER_USERNAME', 'postgres'),
     login('PATRONI_REPLICATION_PASSWORD', 'PATRONI_REPLICATION_USERNAME', 'replicator'),

@@ -10,7 +10,7 @@ export const UNREACHABLE = '255.255.255.255';
 const DOMAINS = ['', '.svc', '.svc.cluster.local'];
 
 /** The names of the Services and members among these objects, without a namespace. */
-const hostsIn = (objects: readonly KubeObject[]): readonly string[] =>
+export const hostsIn = (objects: readonly KubeObject[]): readonly string[] =>
   objects.flatMap(({ kind, metadata: { name = '' }, spec }) => {
     if (kind === 'Service') return spec.type === 'ExternalName' ? [] : [name];
     if (kind === 'DataPolicy') return Object.values<string>(spec?.services ?? {});

@@ -10,6 +10,9 @@ import helpers from './helpers.js?raw' with { type: 'text' };
 import stages from './load.js?raw' with { type: 'text' };
 import load from './load.sh?raw' with { type: 'text' };
 import { oplog } from './log.ts';
+import readLogins from './read-logins.js?raw' with { type: 'text' };
+import setLogins from './write-logins.js?raw' with { type: 'text' };
+import writeLogins from './write-logins.sh?raw' with { type: 'text' };
 import save from './save.sh?raw' with { type: 'text' };
 import { inServer, onFiles } from './scripts.ts';
 import survey from './survey.js?raw' with { type: 'text' };
@@ -50,6 +53,10 @@ export const mongodbBackup: BackupProfile = {
   count: inServer(count, '{state}', '{checksums}'),
   load: onFiles('load', [assign('stage', withConnect(stages)), load]),
   adoptPassword: onFiles('password', [assign('script', withConnect(SET_PASSWORD)), adoptPassword]),
+  logins: {
+    read: inServer(readLogins),
+    write: onFiles('password', [assign('script', withConnect(setLogins)), writeLogins]),
+  },
   log: oplog,
   read: DUMP,
   checks: [{ name: 'validate', stage: 'server', command: inServer(VALIDATE) }],

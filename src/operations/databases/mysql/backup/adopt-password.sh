@@ -6,13 +6,6 @@ IFS= read -r password
 quoted() { printf "'%s'" "$(printf '%s\n' "$1" | LC_ALL=C sed "s/[\\\\']/&&/g")"; }
 log_in() (account=$name MYSQL_PWD=$password && sql -e 'DO 1' 2>&1)
 
-account=perdure_restore MYSQL_PWD=Pw-1$(od -An -N12 -tx1 /dev/urandom | tr -d ' ')
-export MYSQL_PWD
-printf '%s\n' 'SET sql_log_bin = 0;' "CREATE USER $account@localhost IDENTIFIED BY '$MYSQL_PWD';" \
-  "GRANT ALL ON *.* TO $account@localhost;" >"$work/account.sql"
-own "$work/account.sql"
-start --init-file="$work/account.sql" --relay-log="$work/unused-relay"
-
 entry="QUOTE(user), '@', QUOTE(host)"
 case $version in
   # MariaDB would log the password itself, so it gets the hash.
@@ -27,9 +20,7 @@ said=$(log_in) || case $said in *'ERROR 1045'* | *'ERROR 1698'*)
     { echo 'the password is rejected, and the accounts could not be read' >&2; exit 1; } ;;
 esac
 case $change in ALTER*) change="SET NAMES utf8mb4; SET sql_log_bin = $is_logged; $change;" ;; *) change='' ;; esac
-# An error message could quote the statement, and with it the password.
-printf '%s\n' "$change SET sql_log_bin = 0; DROP USER $account@localhost;" | sql 2>"$work/error" ||
-  { sed -n 's/ near .*//; /^ERROR/p' "$work/error" >&2; exit 1; }
+change_accounts "$change"
 if [ -n "$change" ]; then
   said=$(log_in) || { echo "the password is still rejected: $said" >&2; exit 1; }
 fi

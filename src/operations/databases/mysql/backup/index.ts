@@ -4,6 +4,10 @@ import { mysqlAccounts } from '../accounts/index.ts';
 import type { Flavor } from '../client.ts';
 import memoryTables from '../memory-tables.sh?raw' with { type: 'text' };
 import adoptPassword from './adopt-password.sh?raw' with { type: 'text' };
+import logins from './logins.sh?raw' with { type: 'text' };
+import readLogins from './read-logins.sh?raw' with { type: 'text' };
+import writeLogins from './write-logins.sh?raw' with { type: 'text' };
+import temporaryAccount from './temporary-account.sh?raw' with { type: 'text' };
 import checkTables from './check-tables.sh?raw' with { type: 'text' };
 import checkValues from './check-values.sh?raw' with { type: 'text' };
 import count from './count.sh?raw' with { type: 'text' };
@@ -27,6 +31,15 @@ import surveyServer from './survey-server.sh?raw' with { type: 'text' };
 const QUERY = `result=$(sql \${2:+--database="$2"} -e "$1")
 [ "$result" = NULL ] || printf '%s\\n' "$result"`;
 
+function accountCommands(flavor: Flavor, isLogged: boolean): Pick<BackupProfile, 'adoptPassword' | 'logins'> {
+  const onAccounts = (...scripts: readonly string[]) =>
+    onFiles(flavor, 'password', `is_logged=${Number(isLogged)}`, temporaryAccount, ...scripts);
+  return {
+    adoptPassword: onAccounts(adoptPassword),
+    logins: { read: inServer(flavor, [logins, readLogins]), write: onAccounts(logins, writeLogins) },
+  };
+}
+
 /** SQL dumps of MySQL and MariaDB. */
 export function dumpBackup(flavor: Flavor): BackupProfile {
   const prelude = [assign('ROWS_SQL', rowsSql), assign('ROWS_SED', rowsSed), header, snapshot];
@@ -36,7 +49,7 @@ export function dumpBackup(flavor: Flavor): BackupProfile {
     save: inServer(flavor, [...prelude, WATCHDOG, harm, `save() {\n${save}}`, 'watch_output save "$@"']),
     count: inServer(flavor, [count], '{state}', '{checksums}'),
     load: onFiles(flavor, 'load', load),
-    adoptPassword: onFiles(flavor, 'password', 'is_logged=1', adoptPassword),
+    ...accountCommands(flavor, true),
     accounts: [
       ...mysqlAccounts.conventions,
       { passwords: ['MARIADB_GALERA_MARIABACKUP_PASSWORD'], users: ['MARIADB_GALERA_MARIABACKUP_USER'] },
@@ -64,7 +77,7 @@ export function physicalBackup(flavor: Flavor): BackupProfile {
     load: onFiles(flavor, 'load', physicalLoad),
     // A physical restore writes nothing to the binary log, so replicas cannot get the data by replication.
     loadsEveryMember: true,
-    adoptPassword: onFiles(flavor, 'password', 'is_logged=0', adoptPassword),
+    ...accountCommands(flavor, false),
     checks: checks.filter(({ stage }) => stage === 'server'),
   };
 }

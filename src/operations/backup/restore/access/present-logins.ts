@@ -1,0 +1,69 @@
+// A restore in place gives the restored data the logins of the database that it replaces, and confirms that it has them.
+import { Readable } from 'node:stream';
+import { failedTo } from '../../../base/context.ts';
+import { listed } from '../../../base/text.ts';
+import { backupMethodOf } from '../../../databases/backup-methods.ts';
+import { type Workload, workloadOf } from '../../../workload/database.ts';
+import { changedUsers, type Logins, onlyIn, readLogins, usersOf } from '../../../workload/logins.ts';
+import type { Member, Values } from '../../../workload/transfer/member.ts';
+import { currentOf } from '../in-place.ts';
+import type { Run } from '../run.ts';
+
+/** The safety copy that undoes a restore has the right logins itself. */
+export const keepsLogins = ({ target, undoes }: Pick<Run, 'target' | 'undoes'>): boolean =>
+  target.inPlace && !target.oldSecrets && undoes === undefined && target.commands?.logins !== undefined;
+
+/** Call it while the replaced database still serves. */
+export async function notePresentLogins(run: Run): Promise<void> {
+  const { context, target, found } = run;
+  const current = keepsLogins(run) ? await currentOf(context, target) : null;
+  if (current === null) return;
+  const workload = await workloadOf(context, current);
+  const isSameKind = backupMethodOf(workload.profile)?.logins?.read.join() === target.commands?.logins?.read.join();
+  if (isSameKind) found.logins = (await readLogins(context, workload)) ?? found.logins;
+}
+
+/** A database that was installed anew never had the backup's accounts, so it has not dropped them. */
+function descendsFromBackup({ target, stored }: Run, { identity }: Logins): boolean {
+  const saved = stored.backup.status.contents?.identity;
+  return target.replacesSource === true && (identity === undefined || saved === undefined || identity === saved);
+}
+
+export async function writePresentLogins(run: Run, loader: Member, locations: Values): Promise<void> {
+  const { context, target, found, journal } = run;
+  const { logins } = found;
+  if (logins === undefined || logins.accounts.length === 0) return;
+  const input = `${descendsFromBackup(run, logins) ? 'lock' : 'keep'}\n${logins.text}`;
+  await loader
+    .run(target.commands!.logins!.write, locations, { input: Readable.from([Buffer.from(input)]) })
+    .catch(failedTo(context, "the data could not be given the present logins (--old-secrets keeps the backup's)"));
+  await journal.save({ hasPresentLogins: true });
+}
+
+/**
+ * Reports the accounts that may have the backup's login instead of the present one.
+ * @param hasSecret whether a Secret has the user's password, which is set separately
+ */
+export async function confirmLogins(run: Run, workload: Workload, hasSecret: (user: string) => boolean): Promise<void> {
+  const { context, target, found, journal } = run;
+  const present = found.logins;
+  const isUnknown = present === undefined && target.replacesSource && !journal.state.hasPresentLogins;
+  if (present === undefined && !isUnknown) return;
+  const restored = await readLogins(context, workload);
+  if (restored === undefined) {
+    const text = 'the accounts of the restored database could not be read, so they may have the logins of the backup';
+    return context.harm('wrong-result', text);
+  }
+  const report = (users: readonly string[], why: string): void => {
+    const open = users.filter((user) => !hasSecret(user));
+    if (open.length > 0)
+      context.harm('exposed-data', `${why}. Repeat any change since the backup to the login of ${listed(open, 8)}`);
+  };
+  if (present === undefined)
+    return report(usersOf(restored.accounts), 'the replaced database could not be asked for its accounts');
+  const dropped = descendsFromBackup(run, present) ? onlyIn(restored, present) : [];
+  const differing = [...changedUsers(present, restored), ...usersOf([...onlyIn(present, restored), ...dropped])];
+  report([...new Set(differing)], 'some accounts differ from those of the replaced database');
+  const locked = new Set(dropped.flatMap(({ user, logsIn }) => (logsIn ? [] : user)));
+  if (locked.size > 0) context.note(`the replaced database had dropped ${listed([...locked], 8)}, which cannot log in`);
+}
