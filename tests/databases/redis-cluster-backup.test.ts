@@ -134,10 +134,20 @@ describe.skipIf(!kubectl || !image || !has('restic'))('the backup of a Redis Clu
 
   it('is restored in place', async () => {
     await cli(rig.source, 0, 'DEL {a}hash', 'SET later 1');
-    expect(await restore(rig.source.kube, path, '--in-place')).toMatchObject({
-      verified: true,
-      safetyCopy: expect.any(String),
-    });
+    // It ends with its connection, and so never writes to the restored server.
+    const write = 'until valkey-cli -h redis-cluster-0.redis-cluster ping; do sleep 1; done; valkey-cli -c -h redis-cluster-0.redis-cluster -r -1 -i 0.01 incr {b}n';
+    const { kube } = rig.source;
+    const login = ['--env=REDISCLI_AUTH=change-me', `--image=valkey/valkey:${VERSION}`];
+    await kube.ok(['run', 'counter', ...login, '--restart=Never', '--command', '--', 'sh', '-c', write]);
+    const counted = async () => Number((await kube.ok(['logs', 'counter'])).match(/^\d+$/gm)?.at(-1));
+    await soon(counted).toBeGreaterThan(0);
+    const replaced = await restore(kube, path, '--in-place');
+    expect(replaced).toMatchObject({ verified: true, safetyCopy: expect.any(String) });
+    const last = await counted();
+    const before = rig.in('before');
+    await restore(before.kube, replaced.safetyCopy);
+    expect(JSON.parse(await cli(before, 0, 'GET {b}n')) * 1).toBeGreaterThanOrEqual(last);
+    await destroy(before);
     await expectData(rig.source);
     expect(await cli(rig.source, 0, 'GET later')).toBe('(nil)');
   });

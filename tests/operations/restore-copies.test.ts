@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { backup, restore } from '../../src/operations/index.ts';
 import { resources, startCluster, type TestCluster } from '../../src/testing/index.ts';
-import { statefulSet } from '../rig/simulated/scenario.ts';
+import { rolledOut, statefulSet } from '../rig/simulated/scenario.ts';
 
 const { CONFIG_MAPS, NAMESPACES, NETWORK_POLICIES, SECRETS, SERVICES, STATEFUL_SETS, PERSISTENT_VOLUME_CLAIMS } =
   resources;
@@ -23,6 +23,11 @@ const save = (namespace = 'default') =>
   cluster.operate((context) => backup({ namespace, name: 'db', store: cluster.store, withSecrets: true }, context));
 const load = (options: object) =>
   cluster.operate((context) => restore({ backup: { store: cluster.store, name: 'db' }, ...options }, context));
+
+async function changePods(spec: object): Promise<void> {
+  await cluster.client.patch({ ...STATEFUL_SETS, namespace: 'default' }, 'db', 'strategic', { spec: { template: { spec } } });
+  await rolledOut(cluster);
+}
 
 beforeEach(async () => {
   cluster = await startCluster();
@@ -105,6 +110,33 @@ describe('the objects of the target namespace', () => {
     expect(await kept(SECRETS)).toEqual([]);
     expect(await kept(CONFIG_MAPS)).toEqual([{ 'manifest.json': expect.stringContaining('"app":"newer"') }]);
   });
+});
+
+it('a restore is refused if a claim has survived, and would keep its files', async () => {
+  const spec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } };
+  await cluster.apply(object('PersistentVolumeClaim', 'files', { spec }));
+  await changePods({
+    volumes: [{ name: 'files', persistentVolumeClaim: { claimName: 'files' } }],
+    containers: [{ name: 'db', volumeMounts: [{ name: 'files', mountPath: '/files' }] }],
+  });
+  await save();
+  await cluster.client.delete({ ...STATEFUL_SETS, namespace: 'default' }, 'db');
+  await cluster.client.delete({ ...PERSISTENT_VOLUME_CLAIMS, namespace: 'default' }, 'data-db-0');
+  await cluster.advance(60_000);
+  await expect(load({})).rejects.toThrow('already has claim files, which would keep its present files');
+  await load({ accept: ['other-data'] });
+});
+
+it('a restore in place brings back no password of an earlier pod template', async () => {
+  const change = (container: object) => changePods({ containers: [{ name: 'db', ...container }] });
+  const env = (value: string) => ['API_TOKEN', 'MODE'].map((name) => ({ name, value }));
+  await change({ env: env('old'), args: ['--requirepass', 'old'] });
+  await save();
+  await change({ env: env('new'), args: ['--requirepass', 'new'] });
+  await expect(load({ inPlace: true })).rejects.toThrow('would make it valid again');
+  await load({ inPlace: true, accept: ['locked-accounts'] });
+  const [container] = (await get(STATEFUL_SETS, 'db', 'default')).spec.template.spec.containers;
+  expect(container.env).toEqual([env('new')[0], env('old')[1]]);
 });
 
 it("a copy does not take its source's public addresses", async () => {
@@ -202,6 +234,36 @@ describe('the isolation of a copy', () => {
     await save();
     await load({ namespace: 'copy' });
     expect((await get(NETWORK_POLICIES, 'egress')).spec.egress ?? []).toEqual([]);
+  });
+
+  it('lets pods with a role reach the API server, and nothing else on its ports', async () => {
+    const subsets = [{ addresses: [{ ip: '192.0.2.1' }], ports: [{ port: 443 }] }];
+    await cluster.apply([
+      object('Endpoints', 'kubernetes', { subsets }),
+      {
+        ...object('RoleBinding', 'db', { roleRef: { kind: 'Role', name: 'db' } }),
+        apiVersion: 'rbac.authorization.k8s.io/v1',
+        subjects: [{ kind: 'ServiceAccount', name: 'db', namespace: 'default' }],
+      },
+      object('ServiceAccount', 'db', {}),
+    ]);
+    await changePods({ serviceAccountName: 'db' });
+    await save();
+    await load({ namespace: 'copy' });
+    const { egress } = (await get(NETWORK_POLICIES, 'perdure-copy-db')).spec;
+    expect(egress.filter(({ ports = [] }) => ports.some(({ port }) => port === 443))).toMatchObject([
+      { to: expect.arrayContaining([{ ipBlock: { cidr: '192.0.2.1/32' } }]) },
+    ]);
+  });
+
+  it("is refused with its source's store credentials, where no policy is enforced", async () => {
+    await cluster.apply(object('Secret', 'db', { stringData: { AWS_SECRET_ACCESS_KEY: 'key' } }));
+    await save();
+    await load({ namespace: 'copy' });
+    const [node] = (await cluster.client.list(resources.NODES)).items;
+    const conditions = [...node.status.conditions, { type: 'NetworkPolicyEnforced', status: 'False' }];
+    await cluster.client.update(resources.NODES, { ...node, status: { ...node.status, conditions } }, 'status');
+    await expect(load({ namespace: 'open' })).rejects.toThrow('AWS_SECRET_ACCESS_KEY. To go on anyway');
   });
 
   it('allows nothing that the target namespace denies', async () => {

@@ -1,23 +1,19 @@
 // Most databases keep their passwords with their data. A restore brings back data, not access, so the loaded files get
 // the passwords that the Secrets have, before any client can connect.
 import { Readable } from 'node:stream';
-import type { KubeObject } from '../../../schema/object.ts';
-import { decoded, keyText, type Sources } from '../../accounts/sources.ts';
+import { keyText, type Sources } from '../../accounts/sources.ts';
 import { failedTo } from '../../base/context.ts';
-import { nameOf } from '../../workload/objects.ts';
+import { deepEqual } from '../../../base/json.ts';
+import { isWorkload } from '../../workload/workload.ts';
+import { nameOf, typed } from '../../workload/objects.ts';
 import { type EarlierPasswords, mayHaveChangedSince } from '../../workload/passwords.ts';
 import type { Member } from '../../workload/transfer/member.ts';
-import { type Login, loginsOf, textIn } from './access/accounts.ts';
+import { type Login, literalLoginsOf, loginsOf, sourcesIn, textIn } from './access/accounts.ts';
 import { type ClientLogin, clientLogins } from './access/clients.ts';
 import { confirmLogins, keepsLogins, writePresentLogins } from './access/present-logins.ts';
 import type { Workload } from '../../workload/database.ts';
 import { standsFor } from '../../databases/account-driver.ts';
 import type { DatabaseRun, Run } from './run.ts';
-
-const sourcesIn = (objects: readonly KubeObject[]): Sources =>
-  new Map(
-    objects.map((each) => [`${each.kind}/${nameOf(each)}`, each.kind === 'Secret' ? decoded(each) : (each.data ?? {})]),
-  );
 
 /**
  * Whether the Secret is as it was when the data was saved. Its password is then not set: the database may have been
@@ -45,6 +41,13 @@ async function loginsOfClients({ context, target, found }: Run): Promise<readonl
   return (await clientLogins(context, target)).filter((each) => !isDescribed(each));
 }
 
+/** The passwords that the pod template has in plain text, and that neither the backup nor the replaced database gave. */
+function changedLiterals({ target, stored, found }: DatabaseRun) {
+  if (!target.inPlace || found.logins !== undefined) return [];
+  const saved = literalLoginsOf({ ...target, set: typed(stored.manifests.find(isWorkload)!) });
+  return literalLoginsOf(target).filter((each) => !saved.some((one) => deepEqual(one, each)));
+}
+
 export async function adoptPassword(
   run: DatabaseRun,
   loader: Member,
@@ -53,6 +56,10 @@ export async function adoptPassword(
   const { context, target, stored } = run;
   const command = target.commands.adoptPassword;
   if (command === undefined) return;
+  const adopt = (user: string, password: string, origin: string) =>
+    loader
+      .run(command, locations, { input: Readable.from([Buffer.from(`${user}\n${password}\n`)]) })
+      .catch(failedTo(context, `the restored data could not be given the password in ${origin}`));
   await writePresentLogins(run, loader, locations);
   const sources = secretsOf(run);
   const own = loginsOf(target, sources).map((each) => ({ ...each, password: textIn(sources, each.secret) ?? '' }));
@@ -64,15 +71,14 @@ export async function adoptPassword(
       ? !(await isAsSaved(run, login, password))
       : await mayHaveChangedSince(context, target.namespace, secret.name, stored.backup.status.holdsUntil);
     if (!mayDiffer) continue;
-    await loader
-      .run(command, locations, { input: Readable.from([Buffer.from(`${user}\n${password}\n`)]) })
-      .catch(failedTo(context, `the restored data could not be given the password in ${keyText(secret)}`));
+    await adopt(user, password, keyText(secret));
   }
+  for (const { user, password, variable } of changedLiterals(run)) await adopt(user, password, variable);
 }
 
 /** Checks the accounts of the running database whose passwords are in no Secret. */
 export async function checkOtherAccounts(run: Run, workload: Workload): Promise<void> {
   if (!keepsLogins(run)) return;
-  const logins = [...loginsOf(run.target, secretsOf(run)), ...(await loginsOfClients(run))];
+  const logins = [...loginsOf(run.target, secretsOf(run)), ...literalLoginsOf(run.target), ...(await loginsOfClients(run))];
   await confirmLogins(run, workload, (name) => logins.some(({ user }) => standsFor(user, name)));
 }

@@ -27,6 +27,8 @@ import { type Volume, volumesOf } from '../../workload/volumes.ts';
 import { podsOf, referenceTo, resourceOf } from '../../workload/workload.ts';
 import { type Backup, sourceBytesOf } from '../format.ts';
 import { secretHashesIn, withSecretHashes } from '../secret-outlines.ts';
+import { refuseUnlessAccepted } from '../../custody/risks.ts';
+import { hasOldPasswordInCommand, withPresentCredentials } from './access/literals.ts';
 import { checkAccepted } from './place.ts';
 import type { Target } from './target.ts';
 
@@ -38,6 +40,9 @@ export async function currentOf({ client }: Context, target: Target): Promise<St
   const found = await client.get<KubeObject>(workloadsOf(target), target.set.metadata.name ?? '').catch(nullIfMissing);
   return found as unknown as StatefulSet | null;
 }
+
+const withCredentials = ({ set, oldSecrets }: Target, present: StatefulSet): StatefulSet =>
+  oldSecrets ? set : withPresentCredentials(set, present);
 
 /**
  * Returns the backup's workload with the immutable fields of the one that it replaces. An interrupted swap may have deleted that
@@ -53,7 +58,7 @@ export async function withReplacedFields(
   if (present === null) return target.set;
   warnOfImmutableFields(context, target.set, present);
   // The Secrets stay as they are, and so do their hashes.
-  const set = withPresentFields(target.set, present);
+  const set = withPresentFields(withCredentials(target, present), present);
   const hashes = secretHashesIn(present);
   return Object.keys(hashes).length === 0 ? set : typed(withSecretHashes(set, hashes));
 }
@@ -198,6 +203,12 @@ export async function checkInPlace(
       `the backup has only ${partial.has}, so a restore in place would discard all ${partial.lacks}. Nothing was changed. Restore it into another namespace`,
     );
   for (const claim of claims) checkRoom(target, backup, claim);
+  if (current !== null && !target.oldSecrets && hasOldPasswordInCommand(target.set, typed(current)))
+    refuseUnlessAccepted(
+      context,
+      'locked-accounts',
+      "a command in the backup's pod template has a password that the present one lacks, and would make it valid again",
+    );
   if (current !== null) await checkCanStop(context, current);
   await (swaps ? checkSwappable : checkOverwritable)(
     context,
@@ -210,7 +221,7 @@ export async function checkInPlace(
   const [now, then] = [current === null ? target.set : typed(current), target.set].map(shapeOf);
   if (now !== then && current?.spec.replicas !== 0)
     context.warn('next-step', `${referenceTo(target.set)} has ${now}, and will have the backup's ${then}`);
-  const reverted = current === null ? [] : templateDifferences(typed(current), target.set);
+  const reverted = current === null ? [] : templateDifferences(typed(current), withCredentials(target, typed(current)));
   if (reverted.length > 0)
     context.warn(
       'next-step',

@@ -2,10 +2,9 @@
 // to that: `isolate` runs before any container of the workload starts, and `stopBackgroundWork` before the database
 // starts.
 
-import { CONFIG_MAPS, NETWORK_POLICIES, NODES, SECRETS, SERVICES } from '../../../client/resources.ts';
+import { CONFIG_MAPS, NETWORK_POLICIES, SECRETS, SERVICES } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, failedTo, OperationError } from '../../base/context.ts';
-import type { Condition } from '../../base/observed.ts';
 import { nullIfMissing, unlessForbidden } from '../../base/reads.ts';
 import { listed } from '../../base/text.ts';
 import { deleteObject } from '../../custody/effects.ts';
@@ -19,17 +18,8 @@ import { loaderOf, locationsOf } from './load.ts';
 import { offline } from './offline.ts';
 import { sourceAddresses } from './peers.ts';
 import { type Enforcement, probeEnforcement } from './probe.ts';
+import { reportedEnforcement } from './fence/enforcement.ts';
 import type { DatabaseRun, Run } from './run.ts';
-
-/** Whether the nodes report that they enforce NetworkPolicies. Only Perdure's nodes report this. */
-async function reportedEnforcement({ client }: Context): Promise<Enforcement | undefined> {
-  const items = (await client.list<KubeObject>(NODES).catch(unlessForbidden))?.items ?? [];
-  const reported = items.map(
-    ({ status }) => status?.conditions?.find(({ type }: Condition) => type === 'NetworkPolicyEnforced')?.status,
-  );
-  if (reported.includes('False')) return { is: 'ignored' };
-  return reported.length > 0 && reported.every((status) => status === 'True') ? { is: 'enforced' } : undefined;
-}
 
 /**
  * Finds out whether the test's NetworkPolicy blocks traffic, by trying a connection that it forbids.

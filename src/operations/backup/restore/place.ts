@@ -224,18 +224,21 @@ export async function prepare(run: Run, scope: 'all' | 'missing' = 'all'): Promi
 
 /**
  * Creates the DataProfile and DataPolicy unless they exist. A failure is only a warning, because the StatefulSet can
- * run without them.
+ * run without them, unless its clients need the policy's Services.
  */
-export async function applyPolicy({ client, warn }: Context, { namespace, objects }: Target): Promise<void> {
+export async function applyPolicy({ client, warn, harm }: Context, { namespace, objects }: Target): Promise<void> {
   const targets = { DataProfile: DATA_PROFILES, DataPolicy: { ...DATA_POLICIES, namespace } };
   for (const [kind, target] of Object.entries(targets))
     for (const object of objects.filter((each) => each.kind === kind))
       await client.create(target, object, { fieldManager: FIELD_MANAGER }).catch((error: unknown) => {
         if (isStatus(error, 'AlreadyExists')) return;
         const why = isMissing(error) ? 'its CRD is not installed' : (error as Error).message;
-        warn(
-          'next-step',
-          `${kind} ${object.metadata.name} could not be created: ${why}. Apply it before the next rollout or drain`,
+        const text = `${kind} ${object.metadata.name} could not be created: ${why}`;
+        const services = Object.values<string>(object.spec?.services ?? {});
+        if (services.length === 0) return warn('next-step', `${text}. Apply it before the next rollout or drain`);
+        return client.get(target, object.metadata.name ?? '').then(
+          () => {},
+          () => harm('locked-out', `${text}. Clients cannot reach Service ${listed(services)} until you apply it`),
         );
       });
 }

@@ -14,6 +14,7 @@ import { withManifestsAt } from '../history/manifests.ts';
 import { logAfter } from '../stored-log.ts';
 import type { Abandoned } from './abandoned.ts';
 import { abandonedLoad, abandonedSwap, inheritedFrom } from './abandoned.ts';
+import { checkFixedPasswords } from './access/fixed-passwords.ts';
 import { laterManifests } from './access/latest.ts';
 import { checkAskedFor } from './asked-for.ts';
 import { commandOf } from './command.ts';
@@ -235,6 +236,7 @@ export async function planOf(context: Context, request: Request): Promise<Plan> 
     throw new OperationError(
       `${target.commands ? `profile ${backup.spec.profile}` : 'a backup of volumes'} cannot run queries. Omit --query`,
     );
+  if (request.undoes === undefined) await checkFixedPasswords(context, target, stored);
   await accessFor({ stored });
   if (testIn !== undefined) await checkSetAside(context, testIn);
   if (test) await checkSpareVolumes(context, target);

@@ -7,7 +7,8 @@ import type { Replaced } from '../../custody/record.ts';
 import { hasStaleReplica } from '../../custody/swap/stale-replicas.ts';
 import { objectsOf, parkedName, setsIn, type VolumeSet } from '../../custody/swap/volume-set.ts';
 import { backupMethodOf } from '../../databases/backup-methods.ts';
-import { savesMemory } from '../../databases/day-two.ts';
+import { responds } from '../../members/verdicts.ts';
+import { pauseWritesOf, savesMemory } from '../../databases/day-two.ts';
 import { fileCopyRuleFor } from '../../databases/file-copies.ts';
 import { hasOwnBackup } from '../../databases/profile.ts';
 import { containerFor } from '../../members/index.ts';
@@ -27,7 +28,7 @@ import type { SaveOptions, SaveOrder } from '../save.ts';
 import { saveClaims } from '../save-claims.ts';
 import { saveDatabase } from '../save-database.ts';
 import { saveOwnBackup } from '../save-workload.ts';
-import { openDestination, openSource } from '../source.ts';
+import { openDestination, openSource, type Source } from '../source.ts';
 import { presentOf } from '../stores/store.ts';
 import { currentOf } from './in-place.ts';
 import { withWritesPaused } from './pause-writes.ts';
@@ -90,12 +91,25 @@ function unlessCluster(error: unknown): OtherTopology {
   throw error;
 }
 
+async function respondingMembers(context: Context, { set, profile, leader }: Source) {
+  const { members } = await clusterAccess(context, set, profile).facts();
+  return [leader.facts, ...members.filter((each) => responds(each) && each.name !== leader.facts.name)];
+}
+
 async function saveRunningCluster(
   run: Run,
-  workload: Workload,
+  workload: Pick<Source, 'set' | 'profile'>,
 ): Promise<Pick<Replaced, 'databaseCopy' | 'filesSuffice'>> {
-  const { status, address } = await saveCopy(run, (order) => saveOwnBackup(run.context, workload, order));
-  const { members } = await clusterAccess(run.context, workload.set, workload.profile!).facts();
+  const { context, target } = run;
+  const { members } = await clusterAccess(context, workload.set, workload.profile).facts();
+  const isOnlyCopy =
+    pauseWritesOf(workload.profile.name) !== undefined &&
+    !(members.every(({ persistent }) => persistent) && mountsClaimsAt(workload, target.storage.dataPaths));
+  const save = (options: SaveOptions = {}) =>
+    saveCopy(run, (order) => saveOwnBackup(context, workload, { ...order, options: { ...order.options, ...options } }));
+  const { status, address } = await (isOnlyCopy
+    ? withWritesPaused(context, workload, members.filter(responds), () => save({ counts: false }))
+    : save());
   const isOnDisk = !backupMethodOf(workload.profile)?.isInMemory;
   const persists =
     members.length > 0 &&
@@ -147,7 +161,7 @@ export async function saveRunningDatabase(
       saveCopy(run, (order) => saveDatabase(context, source, { ...order, options: { ...order.options, ...options } }));
     // Counting runs a script, which would wait for the end of the pause.
     const { status, address: databaseCopy } = await (isOnlyCopy
-      ? withWritesPaused(context, source, () => save({ counts: false }))
+      ? withWritesPaused(context, source, await respondingMembers(context, source), () => save({ counts: false }))
       : save());
     const pod = source.leader.pod.metadata.uid;
     if (!persistent || !areOnClaims(set, status.inventory?.locations))

@@ -379,7 +379,7 @@ export async function targetOf(
       `the copy cannot reach the Services and members of ${metadata.namespace}/${spec.statefulSet} by name. To allow that, remove the hostAliases from its pod template`,
     );
   const ruled = test ? inTest : await withNetworkRules(context, backup, set, others, inPlace);
-  const rest = source && !test ? await withoutEgress(context, set, ruled, source) : ruled;
+  const rest = source && !test ? await withoutEgress(context, set, ruled, source, profile) : ruled;
   const fieldManagers = recordedManagers(manifests);
   return {
     startsEmpty: isMetadataStore(backup),

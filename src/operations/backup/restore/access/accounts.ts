@@ -1,10 +1,12 @@
 // Finds the accounts of a restored database whose passwords are in Secrets.
 import { ENGINES } from '../../../accounts/engines.ts';
 import { accountsOf } from '../../../accounts/find.ts';
-import type { SecretKey, Sources } from '../../../accounts/sources.ts';
+import type { KubeObject } from '../../../../schema/object.ts';
+import { nameOf } from '../../../workload/objects.ts';
+import { decoded, type SecretKey, type Sources } from '../../../accounts/sources.ts';
 import type { StatefulSet } from '../../../base/observed.ts';
 import type { BackupMethod } from '../../../databases/backup-method.ts';
-import type { DataProfile } from '../../../members/index.ts';
+import { containerFor, type DataProfile } from '../../../members/index.ts';
 
 export interface Restored {
   readonly set: StatefulSet;
@@ -16,6 +18,11 @@ export interface Login {
   readonly user: string;
   readonly secret: SecretKey;
 }
+
+export const sourcesIn = (objects: readonly KubeObject[]): Sources =>
+  new Map(
+    objects.map((each) => [`${each.kind}/${nameOf(each)}`, each.kind === 'Secret' ? decoded(each) : (each.data ?? {})]),
+  );
 
 export const textIn = (sources: Sources, { name, key }: SecretKey): string | undefined =>
   sources.get(`Secret/${name}`)?.[key]?.replace(/\n+$/, '');
@@ -38,4 +45,14 @@ export function loginsOf({ set, profile, commands }: Restored, sources: Sources)
   const { name, usernameKey, passwordKey = 'password' } = login;
   const user = usernameKey === undefined ? username : textIn(sources, { name, key: usernameKey });
   return user === undefined ? ofPods : [...ofPods, { user, secret: { name, key: passwordKey } }];
+}
+
+/** The accounts whose passwords the pod template has in plain text. */
+export function literalLoginsOf({ set, profile }: Restored) {
+  if (profile === undefined) return [];
+  const { env = [] } = containerFor(set, profile) ?? {};
+  return accountsOf(set, profile, new Map()).flatMap(({ user, variable }) => {
+    const password = env.find(({ name }) => name === variable)?.value;
+    return password && !/\n|\$\(/.test(password) ? { user, variable, password } : [];
+  });
 }

@@ -4,15 +4,22 @@ import type { KubeObject } from '../../../../schema/object.ts';
 import type { Context } from '../../../base/context.ts';
 import type { StatefulSet } from '../../../base/observed.ts';
 import { listed, namesOf } from '../../../base/text.ts';
-import { isWorkload } from '../../../workload/workload.ts';
+import { refuseUnlessAccepted } from '../../../custody/risks.ts';
+import type { DataProfile } from '../../../members/index.ts';
 import { isPolicy, limits, policiesIn } from '../access/network.ts';
-import { API_PORTS, DNS_PORTS, egressPolicy } from '../isolation.ts';
+import { DNS_PORTS, egressPolicy, needsApi } from '../isolation.ts';
+import { type ApiServer, blockOf, findApiServer, isIn } from './api.ts';
+import { checkStoresClosed } from './stores.ts';
 import { labelsOf, type Source } from './source.ts';
 
 const PREFIX = 'perdure-copy-';
 
 interface Rule {
-  readonly to?: readonly Partial<Record<'podSelector' | 'namespaceSelector' | 'ipBlock', object>>[];
+  readonly to?: readonly {
+    readonly podSelector?: object;
+    readonly namespaceSelector?: object;
+    readonly ipBlock?: { readonly cidr: string; readonly except?: readonly string[] };
+  }[];
   readonly ports?: readonly { readonly port?: number | string }[];
 }
 
@@ -27,23 +34,35 @@ function neighboursIn(namespace: string, source: Source) {
   return [{ podSelector: { matchExpressions } }];
 }
 
-/** The ports of DNS, and those of the API server if the pods have a role there, unless the source declares them too. */
-function openPorts({ saved }: Source) {
-  const containers = saved.filter(isWorkload).flatMap(({ spec }) => spec.template.spec.containers);
-  const declared = containers.flatMap(({ ports = [] }) => ports).map(({ containerPort }) => containerPort);
-  const hasRole = saved.some(({ kind }) => kind === 'RoleBinding');
-  return [...DNS_PORTS, ...(hasRole ? API_PORTS : []).filter(({ port }) => !declared.includes(port))];
+/** The part of a rule that leads to the API server. */
+function toApiServer({ to = [], ports = [] }: Rule, api: ApiServer | undefined): readonly Rule[] {
+  const isAllowed = (address: string): boolean =>
+    to.length === 0 ||
+    to.some(({ ipBlock, namespaceSelector }) =>
+      ipBlock
+        ? isIn(ipBlock.cidr, address) && !ipBlock.except?.some((cidr) => isIn(cidr, address))
+        : namespaceSelector !== undefined,
+    );
+  const addresses = api?.addresses.filter(isAllowed) ?? [];
+  const open = api?.ports.filter((port) => ports.length === 0 || ports.some((each) => each.port === port)) ?? [];
+  if (addresses.length === 0 || open.length === 0) return [];
+  return [{ to: addresses.map(blockOf), ports: open.map((port) => ({ protocol: 'TCP', port })) }];
 }
 
-/** Limits a rule to the namespace, and elsewhere to the open ports. */
-function narrowed(rule: Rule, namespace: string, source: Source): readonly Rule[] {
-  const open = openPorts(source);
-  const ports = rule.ports?.length ? rule.ports.filter(({ port }) => open.some((each) => each.port === port)) : open;
+/** Limits a rule to the namespace, and elsewhere to DNS and the API server. */
+function narrowed(rule: Rule, namespace: string, source: Source, api: ApiServer | undefined): readonly Rule[] {
+  const ports = rule.ports?.length
+    ? rule.ports.filter(({ port }) => DNS_PORTS.some((each) => each.port === port))
+    : DNS_PORTS;
   const inside = rule.to?.filter((peer) => !(peer.namespaceSelector ?? peer.ipBlock));
   if (inside?.length && inside.length === rule.to?.length) return [rule];
   const mayIncludeOwn = !rule.to?.length || rule.to.some((peer) => peer.namespaceSelector);
   const to = mayIncludeOwn ? neighboursIn(namespace, source) : (inside ?? []);
-  return [...(to.length > 0 ? [{ ...rule, to }] : []), ...(ports.length > 0 ? [{ ...rule, ports }] : [])];
+  return [
+    ...(to.length > 0 ? [{ ...rule, to }] : []),
+    ...(ports.length > 0 ? [{ ...rule, ports }] : []),
+    ...toApiServer(rule, api),
+  ];
 }
 
 /**
@@ -55,21 +74,31 @@ export async function withoutEgress(
   set: StatefulSet,
   objects: readonly KubeObject[],
   source: Source,
+  profile: DataProfile | undefined,
 ): Promise<readonly KubeObject[]> {
   const { namespace = '', name } = set.metadata;
   if (context.accepted?.includes('open-network')) return objects;
+  await checkStoresClosed(context, set, objects);
+  const hasRole = source.saved.some(({ kind }) => kind === 'RoleBinding');
+  const api = hasRole ? await findApiServer(context) : undefined;
+  if (hasRole && api === undefined && needsApi(profile))
+    refuseUnlessAccepted(
+      context,
+      'open-network',
+      'the copy needs the API server, and Endpoints default/kubernetes cannot be read, so no policy can allow only that',
+    );
   const limitsCopy = (each: KubeObject): boolean => limits(each, set, 'Egress');
   const present = await policiesIn(context, namespace);
   const existing = present.filter((each) => each.metadata.name !== PREFIX + name && limitsCopy(each));
   const saved = objects.filter(isPolicy).filter(limitsCopy);
   if (existing.length + saved.length === 0) {
     context.note(`NetworkPolicy ${PREFIX}${name} keeps the copy from its source, and from all outside ${namespace}`);
-    return [egressPolicy(PREFIX + name, set.spec.selector, narrowed({}, namespace, source)), ...objects];
+    return [egressPolicy(PREFIX + name, set.spec.selector, narrowed({}, namespace, source, api)), ...objects];
   }
   if (existing.length > 0) context.note(`the copy can reach what NetworkPolicy ${listed(namesOf(existing))} allows`);
   return objects.map((each) => {
     if (!saved.includes(each)) return each;
-    const egress = each.spec.egress?.flatMap((rule: Rule) => narrowed(rule, namespace, source));
+    const egress = each.spec.egress?.flatMap((rule: Rule) => narrowed(rule, namespace, source, api));
     return { ...each, spec: { ...each.spec, egress } };
   });
 }

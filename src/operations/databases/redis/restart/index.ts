@@ -10,7 +10,7 @@ import { settings } from './settings.ts';
 export const redisRestarts: Restarts = {
   configNamesData: true,
   memoryBackup: redisBackup,
-  pauseWrites: { redis: PAUSE_WRITES },
+  pauseWrites: { redis: PAUSE_WRITES, 'redis-cluster': PAUSE_WRITES },
   restart: {
     redis: { settings, nextStart, reconnect, copies, rescue, failoverManager: 'Sentinel' },
     'redis-cluster': { settings, nextStart, copies },

@@ -1,0 +1,48 @@
+// Some databases keep their passwords with their data, and a restore cannot give them others.
+import { keyText, valuesIn } from '../../../accounts/sources.ts';
+import type { Context } from '../../../base/context.ts';
+import { unlessForbidden } from '../../../base/reads.ts';
+import { listed } from '../../../base/text.ts';
+import { refuseUnlessAccepted } from '../../../custody/risks.ts';
+import { containerFor } from '../../../members/index.ts';
+import { mayHaveChangedSince } from '../../../workload/passwords.ts';
+import { hasValues } from '../../secret-outlines.ts';
+import type { StoredBackup } from '../../stored.ts';
+import type { Target } from '../target.ts';
+import { sourcesIn, textIn } from './accounts.ts';
+
+const PROFILES = ['etcd', 'rabbitmq', 'cassandra'];
+/** A variable or a file. The passwords of key stores are read at each start. */
+const PASSWORD = /(?<!STORE[_-]?|KEY[_-])(PASSWORD|PASS)$/i;
+
+type Restored = Pick<Target, 'namespace' | 'set' | 'profile' | 'test' | 'keptSecrets' | 'objects'>;
+
+/** @throws OperationError if a Secret has, or may have, another password than the data that is restored */
+export async function checkFixedPasswords(
+  context: Context,
+  { namespace, set, profile, test, keptSecrets, objects }: Restored,
+  { backup, manifests }: Pick<StoredBackup, 'backup' | 'manifests'>,
+): Promise<void> {
+  const container = profile && PROFILES.includes(profile.name) && !test ? containerFor(set, profile) : undefined;
+  if (container === undefined) return;
+  const sources = sourcesIn(objects);
+  const saved = sourcesIn(manifests.filter(hasValues));
+  const { namespace: from } = backup.metadata;
+  // Without the backup's values, only the source's own Secret can show that it has not changed.
+  const isUnproved = async (name: string): Promise<boolean> =>
+    (namespace !== from && keptSecrets.includes(name)) ||
+    ((await mayHaveChangedSince(context, from, name, backup.status.holdsUntil).catch(unlessForbidden)) ?? true);
+  const changed = new Set<string>();
+  for (const [name, { secret }] of valuesIn(container, set.spec.template.spec, sources)) {
+    if (secret === undefined || !PASSWORD.test(name)) continue;
+    const earlier = textIn(saved, secret);
+    const mayDiffer = earlier === undefined ? await isUnproved(secret.name) : earlier !== textIn(sources, secret);
+    if (mayDiffer) changed.add(keyText(secret));
+  }
+  if (changed.size > 0)
+    refuseUnlessAccepted(
+      context,
+      'locked-accounts',
+      `${listed([...changed])} may have changed since the backup, and the restored ${profile!.name} accepts only the passwords of that time until you change them`,
+    );
+}
