@@ -5,11 +5,11 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import { harmed, perdure } from '../rig/cli.ts';
-import { hasPostgres } from '../rig/databases/postgres.ts';
 import { imagesFile, startCluster } from '../rig/cluster.ts';
 import { backUp, psqlIn, restore } from '../rig/databases/commands.ts';
 import { evaluate, mongoImage } from '../rig/databases/mongodb.ts';
 import { adaptToHost, mariadbImage, mariadbVersion, mysqlImage, sql } from '../rig/databases/mysql.ts';
+import { hasPostgres } from '../rig/databases/postgres.ts';
 import { type Kube, manifestOf } from '../rig/kubectl.ts';
 import { root } from '../rig/paths.ts';
 import { retry } from '../rig/waiting.ts';
@@ -17,7 +17,8 @@ import { retry } from '../rig/waiting.ts';
 const succeeds = (kube: Kube, pod: string, script: string) =>
   kube.ok(['exec', pod, '--', 'sh', '-c', script]).then(
     () => true,
-    (error) => (/denied|is locked|authentication failed|not permitted/i.test(error.message) ? false : Promise.reject(error)),
+    (error) =>
+      /denied|is locked|authentication failed|not permitted/i.test(error.message) ? false : Promise.reject(error),
   );
 const USERS = ['rotated', 'locked', 'dropped'];
 
@@ -69,7 +70,11 @@ const SUBJECTS = [
     create: ['rotated', 'dropped'].map((user) => mongoUser(user, 'old')).join(''),
     change: `db.changeUserPassword('rotated', 'new'); db.dropUser('dropped'); ${mongoUser('added', 'new')}`,
     logsIn: (kube: Kube, user: string, password: string) =>
-      succeeds(kube, 'mongodb-0', `HOME=/tmp mongosh --quiet -u ${user} -p ${password} admin --eval 'db.items.findOne()'`),
+      succeeds(
+        kube,
+        'mongodb-0',
+        `HOME=/tmp mongosh --quiet -u ${user} -p ${password} admin --eval 'db.items.findOne()'`,
+      ),
   },
   { ...mysqlFamily('mariadb', 2), image: mariadbImage() },
   { ...mysqlFamily('mysql', 2), image: mysqlImage('9.5.0') },
@@ -87,13 +92,30 @@ async function expectPresentLogins({ logsIn }: Subject, kube: Kube): Promise<voi
 async function expectOtherWays(subject: Subject, kube: Kube, path: string, kept: string): Promise<void> {
   const { ask, logsIn } = subject;
   await ask(kube, "alter role rotated password 'newer'");
-  const use = ['volumes', 'use', kept, '--discard', '-o', 'json', '-n', kube.namespace, '--kubeconfig', kube.kubeconfig];
+  const use = [
+    'volumes',
+    'use',
+    kept,
+    '--discard',
+    '-o',
+    'json',
+    '-n',
+    kube.namespace,
+    '--kubeconfig',
+    kube.kubeconfig,
+  ];
   expect((await harmed(perdure(...use))).warnings.join()).toContain('an earlier login of rotated.');
 
   await restore(kube, path, '--in-place', '--overwrite');
   await expectPresentLogins(subject, kube);
 
-  await kube.ok(['create', 'secret', 'generic', 'app', '--from-literal=URL=postgres://rotated:newest@postgres-0.postgres']);
+  await kube.ok([
+    'create',
+    'secret',
+    'generic',
+    'app',
+    '--from-literal=URL=postgres://rotated:newest@postgres-0.postgres',
+  ]);
   await kube.ok(['create', 'deployment', 'app', '--image=node', '--replicas=0']);
   await kube.ok(['set', 'env', 'deployment/app', '--from=secret/app']);
   await kube.ok(['scale', 'sts/postgres', '--replicas=0']);
@@ -106,7 +128,10 @@ async function expectOtherWays(subject: Subject, kube: Kube, path: string, kept:
   expect(await logsIn(kube, 'rotated', 'old')).toBe(true);
 }
 
-it.for(SUBJECTS)('restores the data of a $name, and not its old passwords', async (subject, { onTestFinished, skip }) => {
+it.for(SUBJECTS)('restores the data of a $name, and not its old passwords', async (subject, {
+  onTestFinished,
+  skip,
+}) => {
   const { name, image, replicas, adapt, supplied, write, count, ask } = subject;
   skip(image === null, `${name} is not installed`);
   const store = mkdtempSync(join(tmpdir(), 'perdure-password-'));

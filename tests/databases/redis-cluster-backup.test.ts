@@ -135,7 +135,8 @@ describe.skipIf(!kubectl || !image || !has('restic'))('the backup of a Redis Clu
   it('is restored in place', async () => {
     await cli(rig.source, 0, 'DEL {a}hash', 'SET later 1');
     // It ends with its connection, and so never writes to the restored server.
-    const write = 'until valkey-cli -h redis-cluster-0.redis-cluster ping; do sleep 1; done; valkey-cli -c -h redis-cluster-0.redis-cluster -r -1 -i 0.01 incr {b}n';
+    const write =
+      'until valkey-cli -h redis-cluster-0.redis-cluster ping; do sleep 1; done; valkey-cli -c -h redis-cluster-0.redis-cluster -r -1 -i 0.01 incr {b}n';
     const { kube } = rig.source;
     const login = ['--env=REDISCLI_AUTH=change-me', `--image=valkey/valkey:${VERSION}`];
     await kube.ok(['run', 'counter', ...login, '--restart=Never', '--command', '--', 'sh', '-c', write]);

@@ -25,7 +25,9 @@ const load = (options: object) =>
   cluster.operate((context) => restore({ backup: { store: cluster.store, name: 'db' }, ...options }, context));
 
 async function changePods(spec: object): Promise<void> {
-  await cluster.client.patch({ ...STATEFUL_SETS, namespace: 'default' }, 'db', 'strategic', { spec: { template: { spec } } });
+  await cluster.client.patch({ ...STATEFUL_SETS, namespace: 'default' }, 'db', 'strategic', {
+    spec: { template: { spec } },
+  });
   await rolledOut(cluster);
 }
 

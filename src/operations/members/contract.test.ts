@@ -97,7 +97,13 @@ describe.each(PROFILES)('the profile $name', (profile) => {
       leavesForGood: _______,
       ...spec
     } = profile;
-    spec.backup &&= { ...spec.backup, volatile: undefined, adoptPassword: undefined, logins: undefined, accounts: undefined };
+    spec.backup &&= {
+      ...spec.backup,
+      volatile: undefined,
+      adoptPassword: undefined,
+      logins: undefined,
+      accounts: undefined,
+    };
     const object = { apiVersion: 'perdure.dev/v1alpha1', kind: 'DataProfile', metadata: { name }, spec };
     expect(checkedProfile(JSON.parse(JSON.stringify(object))).name).toBe(name);
   });

@@ -1,18 +1,18 @@
 // Most databases keep their passwords with their data. A restore brings back data, not access, so the loaded files get
 // the passwords that the Secrets have, before any client can connect.
 import { Readable } from 'node:stream';
+import { deepEqual } from '../../../base/json.ts';
 import { keyText, type Sources } from '../../accounts/sources.ts';
 import { failedTo } from '../../base/context.ts';
-import { deepEqual } from '../../../base/json.ts';
-import { isWorkload } from '../../workload/workload.ts';
+import { standsFor } from '../../databases/account-driver.ts';
+import type { Workload } from '../../workload/database.ts';
 import { nameOf, typed } from '../../workload/objects.ts';
 import { type EarlierPasswords, mayHaveChangedSince } from '../../workload/passwords.ts';
 import type { Member } from '../../workload/transfer/member.ts';
+import { isWorkload } from '../../workload/workload.ts';
 import { type Login, literalLoginsOf, loginsOf, sourcesIn, textIn } from './access/accounts.ts';
 import { type ClientLogin, clientLogins } from './access/clients.ts';
 import { confirmLogins, keepsLogins, writePresentLogins } from './access/present-logins.ts';
-import type { Workload } from '../../workload/database.ts';
-import { standsFor } from '../../databases/account-driver.ts';
 import type { DatabaseRun, Run } from './run.ts';
 
 /**
@@ -79,6 +79,10 @@ export async function adoptPassword(
 /** Checks the accounts of the running database whose passwords are in no Secret. */
 export async function checkOtherAccounts(run: Run, workload: Workload): Promise<void> {
   if (!keepsLogins(run)) return;
-  const logins = [...loginsOf(run.target, secretsOf(run)), ...literalLoginsOf(run.target), ...(await loginsOfClients(run))];
+  const logins = [
+    ...loginsOf(run.target, secretsOf(run)),
+    ...literalLoginsOf(run.target),
+    ...(await loginsOfClients(run)),
+  ];
   await confirmLogins(run, workload, (name) => logins.some(({ user }) => standsFor(user, name)));
 }

@@ -8,6 +8,7 @@ import { type Context, OperationError } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';
 import { nullIfMissing, unlessForbidden } from '../../base/reads.ts';
 import { counted, listed } from '../../base/text.ts';
+import { refuseUnlessAccepted } from '../../custody/risks.ts';
 import { warnOfImmutableFields, withPresentFields } from '../../custody/swap/immutable-fields.ts';
 import {
   checkCanStop,
@@ -27,7 +28,6 @@ import { type Volume, volumesOf } from '../../workload/volumes.ts';
 import { podsOf, referenceTo, resourceOf } from '../../workload/workload.ts';
 import { type Backup, sourceBytesOf } from '../format.ts';
 import { secretHashesIn, withSecretHashes } from '../secret-outlines.ts';
-import { refuseUnlessAccepted } from '../../custody/risks.ts';
 import { hasOldPasswordInCommand, withPresentCredentials } from './access/literals.ts';
 import { checkAccepted } from './place.ts';
 import type { Target } from './target.ts';

@@ -13,12 +13,12 @@ import type { DataProfile } from '../../members/index.ts';
 import { namesNeeded } from '../../workload/references.ts';
 import { referenceTo } from '../../workload/workload.ts';
 import { isMetadataStore } from '../joint.ts';
+import { reportedEnforcement } from './fence/enforcement.ts';
 import { databaseOnly, ISOLATION } from './isolation.ts';
 import { loaderOf, locationsOf } from './load.ts';
 import { offline } from './offline.ts';
 import { sourceAddresses } from './peers.ts';
 import { type Enforcement, probeEnforcement } from './probe.ts';
-import { reportedEnforcement } from './fence/enforcement.ts';
 import type { DatabaseRun, Run } from './run.ts';
 
 /**

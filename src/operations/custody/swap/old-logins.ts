@@ -28,5 +28,8 @@ export async function reportOldLogins(context: Context, namespace: string, manif
   const changed = new Set([...changedUsers(before, after), ...usersOf(onlyIn(after, before))]);
   const users = [...changed].filter((user) => !withSecrets.includes(user));
   if (users.length > 0)
-    context.harm('exposed-data', `these volumes have an earlier login of ${listed(users, 8)}. Repeat its later changes`);
+    context.harm(
+      'exposed-data',
+      `these volumes have an earlier login of ${listed(users, 8)}. Repeat its later changes`,
+    );
 }

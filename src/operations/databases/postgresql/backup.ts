@@ -5,8 +5,6 @@ import adoptPassword from './adopt-password.sh?raw' with { type: 'text' };
 import amcheck from './amcheck.sh?raw' with { type: 'text' };
 import amcheckSql from './amcheck.sql?raw' with { type: 'text' };
 import changeRoles from './change-roles.sh?raw' with { type: 'text' };
-import readLoginsSql from './read-logins.sql?raw' with { type: 'text' };
-import writeLogins from './write-logins.sh?raw' with { type: 'text' };
 import copy from './copy.sh?raw' with { type: 'text' };
 import count from './count.sh?raw' with { type: 'text' };
 import countSql from './count.sql?raw' with { type: 'text' };
@@ -23,6 +21,7 @@ import loadWal from './load-wal.sh?raw' with { type: 'text' };
 import { LOGIN } from './login.ts';
 import markSql from './mark.sql?raw' with { type: 'text' };
 import programs from './programs.sh?raw' with { type: 'text' };
+import readLoginsSql from './read-logins.sql?raw' with { type: 'text' };
 import recover from './recover.sh?raw' with { type: 'text' };
 import recoverSql from './recover.sql?raw' with { type: 'text' };
 import recoveryTarget from './recovery-target.sh?raw' with { type: 'text' };
@@ -47,6 +46,7 @@ import target from './target.sh?raw' with { type: 'text' };
 import unreplayable from './unreplayable.sh?raw' with { type: 'text' };
 import verifyFiles from './verify-files.sh?raw' with { type: 'text' };
 import { walKeepSize } from './wal-keep-size.ts';
+import writeLogins from './write-logins.sh?raw' with { type: 'text' };
 
 /** Builds a command that runs in the container of the running server. */
 export const inServer = (scripts: readonly string[], ...args: readonly string[]): readonly string[] =>

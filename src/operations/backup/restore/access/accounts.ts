@@ -1,12 +1,13 @@
 // Finds the accounts of a restored database whose passwords are in Secrets.
+
+import type { KubeObject } from '../../../../schema/object.ts';
 import { ENGINES } from '../../../accounts/engines.ts';
 import { accountsOf } from '../../../accounts/find.ts';
-import type { KubeObject } from '../../../../schema/object.ts';
-import { nameOf } from '../../../workload/objects.ts';
 import { decoded, type SecretKey, type Sources } from '../../../accounts/sources.ts';
 import type { StatefulSet } from '../../../base/observed.ts';
 import type { BackupMethod } from '../../../databases/backup-method.ts';
 import { containerFor, type DataProfile } from '../../../members/index.ts';
+import { nameOf } from '../../../workload/objects.ts';
 
 export interface Restored {
   readonly set: StatefulSet;

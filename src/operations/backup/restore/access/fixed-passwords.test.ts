@@ -15,7 +15,11 @@ function check(name: string, variable: string, present: object, manifests: objec
   const profile = PROFILES.find((each) => each.name === name);
   const target = { namespace: 'shop', set, profile, keptSecrets: ['db'], objects: [present] };
   const backup = { metadata: { namespace: 'shop' }, status: { holdsUntil: TAKEN } };
-  return checkFixedPasswords({ client: { get: async () => present } } as never, target as never, { backup, manifests } as never);
+  return checkFixedPasswords(
+    { client: { get: async () => present } } as never,
+    target as never,
+    { backup, manifests } as never,
+  );
 }
 
 it.each([

@@ -5,7 +5,8 @@ import { withPod } from '../isolation.ts';
 
 type Variable = NonNullable<Container['env']>[number];
 
-const CREDENTIAL_NAME = /(PASSWORD|PASSWD|_PASS|_PWD|SECRET|(SECRET|ACCESS|API)_KEY(_ID)?|(?<!CLUSTER_|INITIAL_)TOKEN)$/i;
+const CREDENTIAL_NAME =
+  /(PASSWORD|PASSWD|_PASS|_PWD|SECRET|(SECRET|ACCESS|API)_KEY(_ID)?|(?<!CLUSTER_|INITIAL_)TOKEN)$/i;
 const URL_WITH_PASSWORD = /:\/\/[^\s:@/]*:[^\s@/$]+@/;
 const PASSWORD_OPTION = /--(?:requirepass|masterauth|password|token)[= ]+["']?([^\s"'$-][^\s"']*)/g;
 
@@ -38,7 +39,11 @@ export function withPresentCredentials(saved: StatefulSet, present: StatefulSet)
       each,
     );
   const initContainers = spec.initContainers?.map(update);
-  return withPod(saved, { ...spec, containers: spec.containers.map(update), ...(initContainers && { initContainers }) });
+  return withPod(saved, {
+    ...spec,
+    containers: spec.containers.map(update),
+    ...(initContainers && { initContainers }),
+  });
 }
 
 const passwordsInCommands = (set: StatefulSet): readonly string[] =>

@@ -9,8 +9,8 @@ import type { DataProfile } from '../../../members/index.ts';
 import { isPolicy, limits, policiesIn } from '../access/network.ts';
 import { DNS_PORTS, egressPolicy, needsApi } from '../isolation.ts';
 import { type ApiServer, blockOf, findApiServer, isIn } from './api.ts';
-import { checkStoresClosed } from './stores.ts';
 import { labelsOf, type Source } from './source.ts';
+import { checkStoresClosed } from './stores.ts';
 
 const PREFIX = 'perdure-copy-';
 

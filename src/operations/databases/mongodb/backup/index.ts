@@ -11,11 +11,11 @@ import stages from './load.js?raw' with { type: 'text' };
 import load from './load.sh?raw' with { type: 'text' };
 import { oplog } from './log.ts';
 import readLogins from './read-logins.js?raw' with { type: 'text' };
-import setLogins from './write-logins.js?raw' with { type: 'text' };
-import writeLogins from './write-logins.sh?raw' with { type: 'text' };
 import save from './save.sh?raw' with { type: 'text' };
 import { inServer, onFiles } from './scripts.ts';
 import survey from './survey.js?raw' with { type: 'text' };
+import setLogins from './write-logins.js?raw' with { type: 'text' };
+import writeLogins from './write-logins.sh?raw' with { type: 'text' };
 
 const VALIDATE = `const all = collections();
 for (const { name, collection } of all) {
