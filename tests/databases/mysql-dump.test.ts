@@ -105,6 +105,33 @@ describe.skipIf(subject.programs().includes(null))(`a dump of ${flavor}`, () => 
     expect(copy.ask("SELECT user FROM mysql.user WHERE user LIKE 'perdure%'")).toBe('');
   });
 
+  it('gets the present logins', async () => {
+    const [changed, locked, dropped, added] = ['changed', 'locked', 'dropped', 'added'].map(
+      (each) => `${each}@localhost`,
+    );
+    source.ask(
+      `DROP TABLE s.a; CREATE USER ${[changed, locked, dropped].map((each) => `${each} IDENTIFIED BY 'old'`)}`,
+    );
+    onTestFinished(() => void source.ask(`DROP USER IF EXISTS ${[changed, locked, dropped, added]}`));
+    const copy = await Server.create(subject);
+    onTestFinished(() => copy.remove());
+    copy.load(source.backUp());
+    source.ask(`ALTER USER ${changed} IDENTIFIED BY 'new'; ALTER USER ${locked} ACCOUNT LOCK; DROP USER ${dropped};
+      CREATE USER ${added} IDENTIFIED BY 'new'; GRANT SELECT ON s.y TO ${added}`);
+    const { read, write } = subject.commands.logins;
+    const present = String(source.run(read));
+    copy.run(write, { locations: `datadir\t${copy.data}` }, `lock\n${present}`);
+    await copy.start();
+    const logIn =
+      (user, secret, query = 'DO 1') =>
+      () =>
+        copy.run(['env', `MYSQL_PWD=${secret}`, 'sh', '-c', `${subject.shell.client} -u${user} -e '${query}'`]);
+    expect(logIn('changed', 'new')).not.toThrow();
+    expect(logIn('added', 'new', 'SELECT * FROM s.y')).not.toThrow();
+    for (const user of ['changed', 'locked', 'dropped']) expect(logIn(user, 'old')).toThrow('Access denied');
+    expect(String(copy.run(read)).split('\n')).toEqual(expect.arrayContaining(present.match(/^account.*/gm)));
+  });
+
   describe.runIf(flavor === 'mariadb')("with a file system's own directories in its data directory", () => {
     beforeEach(() => {
       const directories = ['lost+found', '.snapshot'].map((name) => `${source.data}/${name}`);

@@ -18,7 +18,13 @@ const service = (metadata: object, selector?: object) => ({
   spec: { selector, ports: [{ port: 1 }] },
 });
 const { name: _, reports: __, requires: ___, derive: ____, ...builtIn } = patroni;
-const { accounts: _accounts, adoptPassword: _password, volatile: _volatile, ...declarable } = builtIn.backup;
+const {
+  accounts: _accounts,
+  adoptPassword: _password,
+  logins: _logins,
+  volatile: _volatile,
+  ...declarable
+} = builtIn.backup;
 const spec = JSON.parse(JSON.stringify({ ...builtIn, backup: declarable }));
 let source: TestCluster;
 let other: TestCluster;
@@ -101,6 +107,22 @@ it('a restore goes by the profile in the backup, and says what the cluster canno
   expect(context.warnings).toEqual([
     expect.stringContaining('DataPolicy pg could not be created: its CRD is not installed'),
   ]);
+});
+
+it("a restore reports a harm if clients lack the policy's Services", async () => {
+  const context = contextOf({ client: other.client });
+  const policy = { kind: 'DataPolicy', metadata: { name: 'pg' }, spec: { services: { leader: 'pg-leader' } } };
+  await applyPolicy(context, { ...(await task('default')), objects: [policy] });
+  expect(context.harms).toEqual([expect.stringContaining('cannot reach Service pg-leader')]);
+});
+
+it('a restore is refused if a claim has survived, and would keep its files', async () => {
+  const spec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } };
+  await other.apply({ apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: { name: 'files' }, spec });
+  const target = { ...(await task('default')), volumes: [{ claim: 'files' }] };
+  const check = (...accepted) => checkPlace({ ...contextOf({ client: other.client }), accepted }, target, () => false);
+  await expect(check()).rejects.toThrow('already has claim files, which would keep its present files');
+  await check('other-data');
 });
 
 it('a restore is refused where it would meet its source', async () => {

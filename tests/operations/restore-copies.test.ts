@@ -114,21 +114,6 @@ describe('the objects of the target namespace', () => {
   });
 });
 
-it('a restore is refused if a claim has survived, and would keep its files', async () => {
-  const spec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } };
-  await cluster.apply(object('PersistentVolumeClaim', 'files', { spec }));
-  await changePods({
-    volumes: [{ name: 'files', persistentVolumeClaim: { claimName: 'files' } }],
-    containers: [{ name: 'db', volumeMounts: [{ name: 'files', mountPath: '/files' }] }],
-  });
-  await save();
-  await cluster.client.delete({ ...STATEFUL_SETS, namespace: 'default' }, 'db');
-  await cluster.client.delete({ ...PERSISTENT_VOLUME_CLAIMS, namespace: 'default' }, 'data-db-0');
-  await cluster.advance(60_000);
-  await expect(load({})).rejects.toThrow('already has claim files, which would keep its present files');
-  await load({ accept: ['other-data'] });
-});
-
 it('a restore in place brings back no password of an earlier pod template', async () => {
   const change = (container: object) => changePods({ containers: [{ name: 'db', ...container }] });
   const env = (value: string) => ['API_TOKEN', 'MODE'].map((name) => ({ name, value }));
