@@ -138,8 +138,12 @@ describe.skipIf(!kubectl || !image || !has('restic'))('the backup of a Redis Clu
     const write =
       'until valkey-cli -h redis-cluster-0.redis-cluster ping; do sleep 1; done; valkey-cli -c -h redis-cluster-0.redis-cluster -r -1 -i 0.01 incr {b}n';
     const { kube } = rig.source;
-    const login = ['--env=REDISCLI_AUTH=change-me', `--image=valkey/valkey:${VERSION}`];
-    await kube.ok(['run', 'counter', ...login, '--restart=Never', '--command', '--', 'sh', '-c', write]);
+    const { securityContext, containers } = (await kube.json(['get', 'pod', 'redis-cluster-0'])).spec;
+    const [{ name, env, image, securityContext: restrictions }] = containers;
+    const container = { name, env, image, securityContext: restrictions, command: ['sh', '-c', write] };
+    const spec = { securityContext, restartPolicy: 'Never', containers: [container] };
+    const counter = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'counter' }, spec };
+    await kube.ok(['create', '-f', '-'], { input: JSON.stringify(counter) });
     const counted = async () => Number((await kube.ok(['logs', 'counter'])).match(/^\d+$/gm)?.at(-1));
     await soon(counted).toBeGreaterThan(0);
     const replaced = await restore(kube, path, '--in-place');
