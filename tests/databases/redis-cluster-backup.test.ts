@@ -134,24 +134,17 @@ describe.skipIf(!kubectl || !image || !has('restic'))('the backup of a Redis Clu
 
   it('is restored in place', async () => {
     await cli(rig.source, 0, 'DEL {a}hash', 'SET later 1');
-    // It ends with its connection, and so never writes to the restored server.
-    const write =
-      'until valkey-cli -h redis-cluster-0.redis-cluster ping; do sleep 1; done; valkey-cli -c -h redis-cluster-0.redis-cluster -r -1 -i 0.01 incr {b}n';
     const { kube } = rig.source;
-    const { securityContext, containers } = (await kube.json(['get', 'pod', 'redis-cluster-0'])).spec;
-    const [{ name, env, image, securityContext: restrictions }] = containers;
-    const container = { name, env, image, securityContext: restrictions, command: ['sh', '-c', write] };
-    const spec = { securityContext, restartPolicy: 'Never', containers: [container] };
-    const counter = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'counter' }, spec };
-    await kube.ok(['create', '-f', '-'], { input: JSON.stringify(counter) });
-    const counted = async () => Number((await kube.ok(['logs', 'counter'])).match(/^\d+$/gm)?.at(-1));
-    await soon(counted).toBeGreaterThan(0);
+    // It ends with its pod, and so never writes to the restored cluster.
+    const write = ['exec', 'redis-cluster-0', '--', ...'valkey-cli -c -r -1 -i 0.01 incr {b}n'.split(' ')];
+    const counting = kube.ok(write, { timeoutMs: 600_000 }).catch(({ stdout }) => stdout);
+    await soon(() => cli(rig.source, 0, 'EXISTS {b}n')).toBe('(integer) 1');
     const replaced = await restore(kube, path, '--in-place');
     expect(replaced).toMatchObject({ verified: true, safetyCopy: expect.any(String) });
-    const last = await counted();
+    const last = Number((await counting).match(/^\d+$/gm).at(-1));
     const before = rig.in('before');
     await restore(before.kube, replaced.safetyCopy);
-    expect(JSON.parse(await cli(before, 0, 'GET {b}n')) * 1).toBeGreaterThanOrEqual(last);
+    expect(Number(JSON.parse(await cli(before, 0, 'GET {b}n')))).toBeGreaterThanOrEqual(last);
     await destroy(before);
     await expectData(rig.source);
     expect(await cli(rig.source, 0, 'GET later')).toBe('(nil)');
