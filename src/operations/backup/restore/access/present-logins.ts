@@ -23,7 +23,7 @@ export async function notePresentLogins(run: Run): Promise<void> {
   if (isSameKind) found.logins = (await readLogins(context, workload)) ?? found.logins;
 }
 
-/** A database that was installed anew never had the backup's accounts, so it has not dropped them. */
+/** A database that was reinstalled never had the backup's accounts, so it has not dropped them. */
 function descendsFromBackup({ target, stored }: Run, { identity }: Logins): boolean {
   const saved = stored.backup.status.contents?.identity;
   return target.replacesSource === true && (identity === undefined || saved === undefined || identity === saved);
