@@ -124,6 +124,8 @@ describe.skipIf(kubectl === undefined || !hasPostgres || redis === null)('the ch
       `select pg_sequence_last_value(pg_get_serial_sequence('"a b"."it''s %s"', 'id')) = 2`,
     ];
     expect(await test(path, ...queries.flatMap((query) => ['--query', query]))).toMatchObject({ verified: true });
+    await backUp(cluster.kube, 'sts/pg', store, '--log');
+    await expect(restore(cluster.kube.in('copy'), join(store, 'pg'))).rejects.toThrow('--accept volatile-data');
     await sql(`create unlogged table "a b".files as select repeat('x', 9000000) body`);
     await expect(backUp(cluster.kube, 'sts/pg', store)).rejects.toThrow(/files has a row above 8 MiB/);
     await sql('drop schema "a b" cascade');

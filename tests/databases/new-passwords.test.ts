@@ -106,8 +106,11 @@ async function expectOtherWays(subject: Subject, kube: Kube, path: string, kept:
   ];
   expect((await harmed(perdure(...use))).warnings.join()).toContain('an earlier login of rotated.');
 
-  await restore(kube, path, '--in-place', '--overwrite');
+  const rules = (line: string) => kube.ok(['exec', 'postgres-0', '--', 'sh', '-c', `${line} "$PGDATA/pg_hba.conf"`]);
+  await rules("echo 'host all intruder all reject' >>");
+  await restore(kube, path, '--in-place', '--overwrite', '--accept=stored-passwords');
   await expectPresentLogins(subject, kube);
+  expect(await rules('cat')).toContain('intruder');
 
   await kube.ok([
     'create',

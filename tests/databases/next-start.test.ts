@@ -161,6 +161,15 @@ describe.skipIf(!has('redis-server'))('Redis', () => {
     for (const member of [first, second]) await accepts(member);
   });
 
+  it('finds a declared user whose password was changed, or who was turned off, at run time', async () => {
+    const { server, settings } = await plain('./r.conf', {}, "mkdir data; echo 'user filed on >first' >r.conf");
+    const declared = 'user app on >$(PASSWORD)\nfrom a Secret';
+    server.ask('ACL SETUSER app on ">from a Secret"\n');
+    expect((await settings(declared)).dangers).toEqual([]);
+    server.ask('ACL SETUSER app resetpass >fresh\nACL SETUSER filed off\n');
+    expect((await settings(declared)).dangers).toEqual([...one('user app its former'), ...one('user filed its former')]);
+  });
+
   it.each([
     ['a relative path', 'dir data\naclfile users.acl', ''],
     ['CONFIG renamed', 'aclfile $DATA/users.acl\nrename-command CONFIG other', ''],

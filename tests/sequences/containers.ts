@@ -136,6 +136,7 @@ export class Containers {
         return `${2 ** 40}\n`;
       case 'recovered':
         return at(path).directories?.['lost+found'] ? 'unreadable\n' : '';
+      case 'passwords':
       case 'properties':
       case 'copy-sqlite':
       case 'check-sqlite':

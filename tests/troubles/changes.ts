@@ -75,7 +75,8 @@ async function withFile(content: string, use: (file: string) => Promise<Outcome>
 
 /** Rotates the password, and then back to the one that the witness has. */
 export async function rotateTwice(attempt: Attempt): Promise<Outcome> {
-  const command = ['rotate', `sts/${attempt.stage.set}`];
+  // The writer has its own copy of the password, which the second rotation puts back.
+  const command = ['rotate', `sts/${attempt.stage.set}`, '--accept=locked-accounts'];
   const forward = await change(attempt, ...command);
   const back = () =>
     withFile(PASSWORD, (file) => change({ ...attempt, insists: true }, ...command, '--password-file', file));

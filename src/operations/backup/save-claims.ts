@@ -15,7 +15,7 @@ import { describe } from './source.ts';
 import { planVolumes, type VolumePlan } from './volumes/plan.ts';
 import { saveVolumes } from './volumes/save.ts';
 import { inSession } from './volumes/session.ts';
-import { writeBackup } from './write.ts';
+import { encrypts, writeBackup } from './write.ts';
 
 /**
  * Why claims are saved.
@@ -69,7 +69,7 @@ export async function saveClaims(
       plan.groups.length === 0
         ? { volumes: [], omitted: plan.omitted }
         : await inSession(context, set, store, options, (session) =>
-            saveVolumes(session, plan, { store, name, write }),
+            saveVolumes(session, plan, { store, name, write, isEncrypted: encrypts(order.destination) }),
           );
     const covered = volumesOf(set, '').filter(isCovered);
     const reason = 'its members are only replicas, so they are restored empty and have to replicate again';

@@ -28,7 +28,7 @@ import { countedContents, NOT_COUNTED, surveyedContents } from './proof/record-c
 import { endOf, readManifests, type SaveOrder } from './save.ts';
 import { copyOtherClaims } from './save-database.ts';
 import { checkReplicas, describe } from './source.ts';
-import { type Destination, streamSource, type WriteFile, writeBackup } from './write.ts';
+import { type Destination, encrypts, streamSource, type WriteFile, writeBackup } from './write.ts';
 
 interface Cluster extends Workload {
   readonly profile: DataProfile;
@@ -173,7 +173,7 @@ export async function saveCluster(context: Context, cluster: Cluster, order: Sav
       streamSource(Readable.from([Buffer.from(JSON.stringify(saved.index))])),
     );
     ahead.readBack();
-    const into = { store: destination.store, name, write };
+    const into = { store: destination.store, name, write, isEncrypted: encrypts(destination) };
     const savedSets: (SavedSet & { readonly survey: Survey })[] = [];
     for (const { set, pods, claimSizes, claimUids, ...read } of sets) {
       const pod = surveyedPod(pods, saved, data);

@@ -22,7 +22,8 @@ import { layoutOf, saveDatabaseFiles } from './volumes/database-files.ts';
 import { planVolumes } from './volumes/plan.ts';
 import { type Into, saveVolumes } from './volumes/save.ts';
 import { inSession } from './volumes/session.ts';
-import { type Destination, writeBackup } from './write.ts';
+import { checkNoStoredPassword } from './volumes/stored-passwords.ts';
+import { type Destination, encrypts, writeBackup } from './write.ts';
 
 interface Surveyed extends Source {
   readonly container: Container;
@@ -148,10 +149,13 @@ export async function saveDatabase(context: Context, given: Source, order: SaveO
   const source = await surveySource(context, given, order.name);
   const { container, survey } = source;
   const markers = survey === null ? [] : await findMarkers(source.member, survey);
+  const copiesFiles = source.commands.fromLeader.files !== undefined;
+  for (const { path } of copiesFiles && !encrypts(order.destination) ? (survey?.data.slice(0, 1) ?? []) : [])
+    await checkNoStoredPassword(context, source.member, path, source.member.name);
   const finishContents = await recordContents(context, source, survey, options);
   const destination = await destinationFor(source, order);
   return writeBackup(context, destination, name, async (write, ahead) => {
-    const into = { store: destination.store, name, write };
+    const into = { store: destination.store, name, write, isEncrypted: encrypts(destination) };
     let counting: Promise<Contents> | undefined;
     const count = (): Promise<Contents> => (counting ??= finishContents());
     ahead.manifests(manifests);

@@ -1,4 +1,5 @@
 import { parseTime, rfc3339 } from '../../base/time.ts';
+import { resumeBackups } from '../backup/restore/schedules.ts';
 import { contextOf, type OperationContext } from '../base/context.ts';
 import { crashed } from '../base/facts/followers.ts';
 import type { Member } from '../base/facts/set-facts.ts';
@@ -154,10 +155,23 @@ async function plan(run: Run, view: View, name: string, discard: boolean): Promi
  * deleted: the result names them in `kept`. After an interruption, repeat the call to finish the swap.
  * @throws OperationError
  */
-export async function useVolumes(options: UseVolumesOptions, context: OperationContext): Promise<UsedVolumes> {
+export async function useVolumes(options: UseVolumesOptions, given: OperationContext): Promise<UsedVolumes> {
+  const context = contextOf(given);
+  const { namespace } = options;
+  const kept = (await setsIn(context, namespace)).find((each) => setName(each) === options.name);
+  const used = await switchVolumes(options, given, kept);
+  // The log of the returned data does not continue that of the data which it replaces.
+  if (kept !== undefined) await resumeBackups(context, [{ namespace, set: typed(kept.workload) }], { wereLost: false });
+  return { ...used, warnings: [...used.warnings, ...context.warnings] };
+}
+
+async function switchVolumes(
+  options: UseVolumesOptions,
+  context: OperationContext,
+  kept: VolumeSet | undefined,
+): Promise<UsedVolumes> {
   const { namespace, accept } = options;
   const discard = accepts(options, 'later-writes');
-  const kept = (await setsIn(contextOf(context), namespace)).find((each) => setName(each) === options.name);
   const { workload, command } = lockFor('use', options);
   // An interrupted run may have deleted the record already.
   const earlier = kept

@@ -110,6 +110,10 @@ export const RISKS = {
     harm: "Your own store credentials are copied into a Secret, where all who can read the namespace's Secrets get them.",
     commands: '`restore --protect`',
   },
+  'stored-passwords': {
+    harm: 'A file in which a server has stored a password goes to the store unencrypted.',
+    commands: '`backup`, `protect`, `restore --in-place --overwrite`',
+  },
   'open-network': {
     harm: 'A restored or migrated database is reachable by clients that could not reach its source, or can connect to what its source uses.',
     commands: '`restore`, `migrate`',

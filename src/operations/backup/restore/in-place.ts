@@ -29,6 +29,7 @@ import { podsOf, referenceTo, resourceOf } from '../../workload/workload.ts';
 import { type Backup, sourceBytesOf } from '../format.ts';
 import { secretHashesIn, withSecretHashes } from '../secret-outlines.ts';
 import { hasOldPasswordInCommand, withPresentCredentials } from './access/literals.ts';
+import { hasOtherRules } from './access/rules.ts';
 import { checkAccepted } from './place.ts';
 import type { Target } from './target.ts';
 
@@ -208,6 +209,12 @@ export async function checkInPlace(
       context,
       'locked-accounts',
       "a command in the backup's pod template has a password that the present one lacks, and would make it valid again",
+    );
+  if (current !== null && target.replacesSource && !target.oldSecrets && hasOtherRules(target.set, typed(current)))
+    refuseUnlessAccepted(
+      context,
+      'open-network',
+      "the backup's pod template has other settings for authentication, TLS or listening than the present one, and would bring them back. Edit them in the backup's manifests.yaml, or apply yours again at once",
     );
   if (current !== null) await checkCanStop(context, current);
   await (swaps ? checkSwappable : checkOverwritable)(

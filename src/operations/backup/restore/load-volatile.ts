@@ -8,12 +8,7 @@ import { restoredMember } from './start.ts';
  * them, they would be older than the other data. Their tables then stay empty, as after a crash.
  */
 export async function loadVolatileRows(run: DatabaseRun): Promise<void> {
-  const { context, stored, target, journal } = run;
-  if (journal.state.logPieces > 0) {
-    if (!target.test)
-      context.note(`unlogged tables are not in the log. For their rows as of the backup, restore ${stored.address}`);
-    return;
-  }
+  const { context, stored, target } = run;
   const invocation = { member: restoredMember(run), command: target.commands.volatile!.load };
   try {
     await sendFiles(context, invocation, [{ of: stored, file: stored.backup.status.volatileRows! }]);

@@ -155,7 +155,7 @@ export function loadingSteps(planned: Planned): readonly Step[] {
   ];
 }
 
-function workloadSteps({ target, verify, stored }: Planned): readonly Step[] {
+function workloadSteps({ target, verify, stored, pieces }: Planned): readonly Step[] {
   const { set, test, staysStopped } = target;
   const finish = (description: string): readonly Step[] =>
     when(!test, { name: 'finish', description, run: startOthers });
@@ -180,7 +180,7 @@ function workloadSteps({ target, verify, stored }: Planned): readonly Step[] {
       judgesBackup: true,
       run: on(target, startMember),
     },
-    ...when(stored.backup.status.volatileRows && target.commands.volatile, {
+    ...when(pieces.length === 0 && stored.backup.status.volatileRows && target.commands.volatile, {
       name: 'load-volatile',
       description: 'load the rows of unlogged tables',
       judgesBackup: true,

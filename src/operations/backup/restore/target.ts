@@ -35,6 +35,7 @@ import type { StoredBackup } from '../stored.ts';
 import { takesAnyPassword } from './access/accounts.ts';
 import { withLatestPolicies, withLatestSecrets } from './access/latest.ts';
 import { withNetworkRules } from './access/network.ts';
+import { withPresentRules } from './access/rules.ts';
 import { secretsFor, withSourceValues } from './access/secrets.ts';
 import { type ChosenVolumes, chooseVolumes } from './choose-volumes.ts';
 import { labelledAsCopy } from './copy-label.ts';
@@ -290,6 +291,7 @@ export async function targetOf(
   const isCopy = isMoved && !test && !sourceIsGone;
   const quiet = (test ? QUIET : isCopy ? COPY_QUIET : undefined)?.get(profile?.name);
   const move = { from: metadata.namespace, to: namespace, profile, test, quiet, peers };
+  if (replacesSource && !oldSecrets) saved = await withPresentRules(context, namespace, saved);
   const apart = replacesSource ? { objects: saved, changed: [], shares: [] } : setApart(named.objects, move);
   const { objects: own, changed } = isCopy ? withoutPublicAddresses(apart.objects) : { ...apart, changed: [] };
   const found = own.find(isWorkload)!;

@@ -6,6 +6,7 @@ import type { Pod } from '../../base/observed.ts';
 import { listed } from '../../base/text.ts';
 import type { Mover } from '../../movers/mover.ts';
 import type { MoverSpec } from '../../movers/mover-pod.ts';
+import { VOLUMES } from '../../movers/mover-pod.ts';
 import { podsIn } from '../../workload/pods/claims.ts';
 import type { Omission } from '../../workload/survey.ts';
 import { CommandFailed } from '../../workload/transfer/transfer.ts';
@@ -22,12 +23,14 @@ import type { Group } from './select.ts';
 import { betweenHooks, type Session } from './session.ts';
 import { claimFromSnapshot, cloneTopology, cutSnapshot, SnapshotRejected } from './snapshots.ts';
 import { checkDatabases, copyDatabases } from './sqlite.ts';
+import { checkNoStoredPassword } from './stored-passwords.ts';
 
 /** The backup into which the copies of the volumes are written. */
 export interface Into {
   readonly store: BackupStore;
   readonly name: string;
   readonly write: WriteFile;
+  readonly isEncrypted: boolean;
 }
 
 const mayGoDirectly = ({ transfer }: Context, { store }: Into): boolean => !whyNotDirect(transfer, store, true);
@@ -129,6 +132,8 @@ async function saveGroup(session: Session, plan: VolumePlan, group: Group, into:
     const mover = await movers.start({ mounts, ...place, readOnly: true, isDirect: mayGoDirectly(context, into) });
     if (movers.access !== null) await beginSnapshots(mover);
     for (const claim of own) omitted.push(...(await omissionsOf(mover, claim.volume, savedName(claim))));
+    for (const claim of into.isEncrypted ? [] : own)
+      await checkNoStoredPassword(context, mover, `${VOLUMES}/${claim.volume}`, `claim ${savedName(claim)}`);
     // This copy is the proof with which the kept claims can be deleted.
     if (plan.keptClaims !== undefined && omitted.length > 0) throw new Error(omitted[0]!.reason);
     return mover;

@@ -10,17 +10,33 @@ import type { Neighbor } from './clients.ts';
 import type { Rotation } from './record.ts';
 import { rewrittenUrls } from './urls.ts';
 
-/** A default password is often the name of the user or the database too, so an equal value alone proves little. */
-const isCopy = (key: string, text: string, password: string): boolean =>
-  (/pass|pw/i.test(key) && text.trim() === password) ||
-  [password, encodeURIComponent(password)].some((each) => text.includes(`:${each}@`));
+/** What precedes a password in a connection string, a configuration file, a .pgpass line or a client's arguments. */
+const BEFORE_PASSWORD = /((pass\w*|pwd|secret)["']?\s*[=: ]\s*["']?|(^|\n)([^:\n]+:){4}|\s-[pa] ?["']?)$/i;
+/** A shorter password is often the name of the user or the database too, so an equal value alone proves little. */
+const DISTINCTIVE_LENGTH = 12;
+
+export function isCopy(key: string, text: string, password: string): boolean {
+  if (/pass|pw/i.test(key) && text.trim() === password) return true;
+  return [password, encodeURIComponent(password)].some((form) => {
+    const [first = '', ...rest] = text.split(form);
+    return rest.some((after, at) => {
+      const before = (at === 0 ? first : rest[at - 1]!).slice(-200);
+      if (/^[\w-]/.test(after)) return false;
+      const isInUrl = before.endsWith(':') && after.startsWith('@');
+      return isInUrl || BEFORE_PASSWORD.test(before) || (form.length >= DISTINCTIVE_LENGTH && !/[\w-]$/.test(before));
+    });
+  });
+}
 
 function literalCopies({ kind, name, object }: Neighbor, old: string): readonly string[] {
   const { spec } = object.spec.jobTemplate ?? object;
-  const { containers }: Pod['spec'] = spec.template?.spec ?? spec;
-  return containers.flatMap(({ env = [] }) =>
-    env.flatMap((each) => (isCopy(each.name, each.value ?? '', old) ? `variable ${each.name} of ${kind}/${name}` : [])),
-  );
+  const { containers, initContainers = [] }: Pod['spec'] = spec.template?.spec ?? spec;
+  return [...initContainers, ...containers].flatMap(({ env = [], command = [], args = [] }) => [
+    ...env.flatMap((each) =>
+      isCopy(each.name, each.value ?? '', old) ? `variable ${each.name} of ${kind}/${name}` : [],
+    ),
+    ...(isCopy('', [...command, ...args].join(' '), old) ? [`the command of ${kind}/${name}`] : []),
+  ]);
 }
 
 /**

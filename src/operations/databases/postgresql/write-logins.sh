@@ -1,11 +1,18 @@
 # shellcheck shell=sh disable=SC2154
-# Gives the roles of the recovered files the logins on stdin. A role that was dropped stays, because it may own objects.
+# Gives the roles of the recovered files the logins on stdin, and the files its pg_hba.conf.
+# A role that was dropped stays, because it may own objects.
 # Before PostgreSQL 13 the files are not recovered yet, and cannot be changed.
 read -r others
-rows=$(LC_ALL=C sed -n "s/^account$tab\([0-9a-z, $tab-]*\)\$/('\1'),/p")
+input=$(cat)
+rules=$(printf '%s\n' "$input" | sed -n "s/^rules$tab\([0-9a-f]*\)\$/\1/p")
+rows=$(printf '%s\n' "$input" | LC_ALL=C sed -n "s/^account$tab\([0-9a-z, $tab-]*\)\$/('\1'),/p")
 [ "${major%%.*}" -ge 13 ] || exit 0
 text() { printf "convert_from(decode(%s, 'hex'), 'SQL_ASCII')" "$1"; }
-change_roles "do \$\$ declare account record; role_name text; names text[] = '{}'; grants text[] = '{}'; each_grant text[]; begin
+change_roles "do \$\$ declare account record; role_name text; names text[] = '{}'; grants text[] = '{}'; each_grant text[]; file oid; begin
+  if '$others' = 'lock' and '$rules' <> '' then
+    file = lo_from_bytea(0, decode('$rules', 'hex'));
+    perform lo_export(file, 'pg_hba.conf'), lo_unlink(file);
+  end if;
   for account in select $(text 'f[1]') as name, f[3] = '1' as logs_in, $(text 'f[4]')::json as login, f[5] as options, f[6] as roles
     from (values ${rows%,}) given (line), string_to_array(line, chr(9)) f
   loop

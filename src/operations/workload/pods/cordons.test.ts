@@ -19,7 +19,7 @@ const volumeOn = (...values) => ({
 
 async function check(list, volume, tolerations = []) {
   const warnings = [];
-  const context = { client: { list }, warn: (message) => warnings.push(message) };
+  const context = { client: { list }, warn: (_kind, message) => warnings.push(message) };
   return { why: await whyCordoned(context, { metadata: { name: 'db-0' }, spec: { tolerations } }, [volume]), warnings };
 }
 

@@ -23,5 +23,5 @@ inspect() {
 add() {
   method=$(echo "select case when rolpassword like 'md5%' then 'md5' else 'scram-sha-256' end
     from pg_authid where rolname = :'account'" | sql 2>/dev/null)
-  printf '%s\n' "$new" "$new" | sql -c "set password_encryption = '${method:-scram-sha-256}'" -c '\password :"account"'
+  printf '%s\n' "$new" "$new" | sql -c "do \$\$ begin set log_statement = none; exception when insufficient_privilege then end \$\$" -c "set password_encryption = '${method:-scram-sha-256}'" -c '\password :"account"'
 }

@@ -23,3 +23,16 @@ case $saved in '' | /*) ;; *) saved=${directory:-.}/$saved ;; esac
 printf '%s\n' "$users" | while read -r user; do
   grep -qsF -e "user $user " "$saved" "$file" </dev/null || echo "unsaved $user"
 done
+# Prints the hashes of each user's passwords, and those that the server's own files declare.
+rules=$(ask ACL LIST) || exit 1
+printf '%s\n' "$rules" | while read -r _ user rule; do
+  [ "$user" = default ] || echo "passwords $user $(printf '%s\n' "$rule" | tr ' ' '\n' | grep -E '^(#|off$)' | tr '\n' ' ')"
+done
+cat "$saved" "$file" 2>/dev/null | grep '^ *user ' | tr -d '\r' | while read -r _ user rule; do
+  printf '%s\n' "$rule" | tr ' ' '\n' | while read -r word; do
+    case $word in
+      off | '#'*) echo "declared $user $word" ;;
+      '>'*) echo "declared $user #$(printf %s "${word#>}" | sha256sum | cut -c 1-64)" ;;
+    esac
+  done
+done
