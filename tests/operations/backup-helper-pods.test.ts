@@ -169,7 +169,7 @@ it.for([
   };
   const warnings = [];
   const { spec } = await cluster.operate((context) =>
-    fittedToQuota({ ...contextOf(context), warn: (text) => warnings.push(text) }, set, schedule),
+    fittedToQuota({ ...contextOf(context), warn: (_kind, text) => warnings.push(text) }, set, schedule),
   );
   expect([spec.resources?.limits, warnings]).toEqual([limits, expected.map((each) => expect.stringMatching(each))]);
 });

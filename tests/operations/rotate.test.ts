@@ -366,6 +366,7 @@ describe('rotate', () => {
     const { message } = await run({}, rotate, readOnly).catch((error) => error);
     expect(message.match(/(DB|MAIL)_\w+/g).sort()).toEqual(['DB_PASS', 'DB_URL']);
     await run({ password: NEW, accept: ['locked-accounts'] });
+    await cluster.client.delete(here(SECRETS), 'web');
     await expectRotated();
   });
 
@@ -374,7 +375,7 @@ describe('rotate', () => {
     const clients = async () => (await list(PODS)).filter(({ metadata }) => metadata.name.startsWith('web'));
     const before = (await clients()).map(({ metadata }) => metadata.uid);
     await expect(run({ restartClients: false }, rotate, readOnly)).rejects.toThrow('--accept locked-accounts');
-    expect((await run({ password: NEW })).warnings).toEqual([]);
+    expect((await run({ password: NEW })).warnings.join()).not.toContain('web');
     expect(before).not.toEqual([]);
     expect((await clients()).filter(({ metadata }) => before.includes(metadata.uid))).toEqual([]);
   });

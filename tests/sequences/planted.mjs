@@ -122,7 +122,7 @@ export const PLANTED = {
   'denied-overwrites': bug('a missing permission selects overwriting', after('"restore"', '"at":0'), [
     'backup/restore/in-place.ts',
     'if (missing !== undefined)',
-    'if (false)',
+    'if (missing !== undefined) return false;\n  if (false)',
   ]),
   'early-forgetting': bug('a loss is erased before the swap', after('come-back-empty', '"use"'), [
     'changes/use-volumes.ts',

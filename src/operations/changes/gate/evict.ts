@@ -143,7 +143,8 @@ async function obstacleTo(run: Run, view: View, name: string, gate: Gate) {
   const isAnswered = verdict.kind !== 'refused' && isAmong(answers, why?.reason);
   if (why === null || isAnswered) return null;
   if (why.reason === 'PermitInUse') return whyPermitIsStuck(view);
-  return PASSING.includes(why.reason) || LAST_CHECKS.includes(why.reason) ? null : withOverride(why);
+  const isCheckedLater = verdict.kind !== 'refused' && LAST_CHECKS.includes(why.reason);
+  return PASSING.includes(why.reason) || isCheckedLater ? null : withOverride(why);
 }
 
 /**

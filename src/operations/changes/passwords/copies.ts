@@ -18,13 +18,15 @@ const DISTINCTIVE_LENGTH = 12;
 export function isCopy(key: string, text: string, password: string): boolean {
   if (/pass|pw/i.test(key) && text.trim() === password) return true;
   return [password, encodeURIComponent(password)].some((form) => {
-    const [first = '', ...rest] = text.split(form);
-    return rest.some((after, at) => {
-      const before = (at === 0 ? first : rest[at - 1]!).slice(-200);
-      if (/^[\w-]/.test(after)) return false;
-      const isInUrl = before.endsWith(':') && after.startsWith('@');
-      return isInUrl || BEFORE_PASSWORD.test(before) || (form.length >= DISTINCTIVE_LENGTH && !/[\w-]$/.test(before));
-    });
+    for (let at = text.indexOf(form); form !== '' && at >= 0; at = text.indexOf(form, at + 1)) {
+      const before = text.slice(Math.max(0, at - 200), at);
+      const next = text.charAt(at + form.length);
+      const endsHere = !/[\w-]/.test(next);
+      const isInUrl = before.endsWith(':') && next === '@';
+      const standsAlone = form.length >= DISTINCTIVE_LENGTH && !/[\w-]$/.test(before);
+      if (endsHere && (isInUrl || standsAlone || BEFORE_PASSWORD.test(before))) return true;
+    }
+    return false;
   });
 }
 
