@@ -106,6 +106,14 @@ async function expectOtherWays(subject: Subject, kube: Kube, path: string, kept:
   ];
   expect((await harmed(perdure(...use))).warnings.join()).toContain('an earlier login of rotated.');
 
+  await ask(kube, "alter role rotated password 'in the copy'");
+  const store = mkdtempSync(join(tmpdir(), 'perdure-volumes-'));
+  const copy = await backUp(kube, 'sts/postgres', store, '--volumes=only', '--accept=stored-passwords');
+  await ask(kube, "alter role rotated password 'new'");
+  const ofCopy = await harmed(restore(kube, copy.path, '--in-place')).finally(() => rmSync(store, { recursive: true }));
+  expect(ofCopy.warnings.join()).toMatch(/accounts differ.* login of rotated(,|$)/);
+  await ask(kube, "alter role rotated password 'new'");
+
   const rules = (line: string) => kube.ok(['exec', 'postgres-0', '--', 'sh', '-c', `${line} "$PGDATA/pg_hba.conf"`]);
   await rules("echo 'host all intruder all reject' >>");
   await restore(kube, path, '--in-place', '--overwrite', '--accept=stored-passwords');

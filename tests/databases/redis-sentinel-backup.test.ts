@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { perdure } from '../rig/cli.ts';
+import { harmed, perdure } from '../rig/cli.ts';
 import { kubectl } from '../rig/cluster.ts';
 import type { Database } from '../rig/database.ts';
 import { restore } from '../rig/databases/commands.ts';
@@ -91,6 +91,12 @@ describe.skipIf(!kubectl || !image)('the backup of Redis with separate Sentinels
     );
     await restore(kube, replaced.safetyCopy, '--in-place');
     expect(await cli(rig.source, 0, 'GET unreplicated')).toBe('"1"');
+  });
+
+  it('names a user that a restore in place has not kept', async () => {
+    for (const member of [0, 1]) await cli(rig.source, member, 'ACL SETUSER app on >later');
+    const { warnings } = await harmed(restore(rig.source.kube, path, '--in-place'));
+    expect(warnings.join()).toMatch(/accounts differ.* login of app(,|$)/);
   });
 
   it('is restored after the loss of its source', async () => {

@@ -12,7 +12,7 @@ vi.mock('../../src/operations/protect/first-backup.ts', () => ({
   firstBackup: vi.fn(async () => ({ backup: {}, gaps: [] })),
 }));
 vi.mock('../../src/operations/protect/preflight.ts', () => ({
-  checkOperator: async () => [],
+  checkOperator: async () => ({ gaps: [], access: [] }),
   checkJobs: async () => [],
 }));
 

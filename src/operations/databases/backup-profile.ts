@@ -115,8 +115,11 @@ export interface BackupProfile {
      * and its credentials as one word. A row `identity` has the database's own ID. Anything else is only for `write`.
      */
     readonly read: Command;
-    /** Reads a line that says whether to `lock` or `keep` all other accounts, and then the output of `read`. */
-    readonly write: Command;
+    /**
+     * Reads a line that says whether to `lock` or `keep` all other accounts, and then the output of `read`. Absent if the
+     * server's configuration has the accounts, and its data does not.
+     */
+    readonly write?: Command;
   };
   /** The accounts that `adoptPassword` is run for, besides those that the database's `AccountDriver` finds. */
   readonly accounts?: AccountDriver['conventions'];

@@ -12,7 +12,7 @@ import type { Member } from '../../workload/transfer/member.ts';
 import { isWorkload } from '../../workload/workload.ts';
 import { type Login, literalLoginsOf, loginsOf, sourcesIn, textIn } from './access/accounts.ts';
 import { type ClientLogin, clientLogins } from './access/clients.ts';
-import { confirmLogins, keepsLogins, writePresentLogins } from './access/present-logins.ts';
+import { comparesLogins, confirmLogins, writePresentLogins } from './access/present-logins.ts';
 import type { DatabaseRun, Run } from './run.ts';
 
 /**
@@ -36,7 +36,7 @@ const secretsOf = ({ target }: Run): Sources => sourcesIn([...target.peers, ...t
 
 /** The logins of clients, for the accounts that the replaced database has not described. */
 async function loginsOfClients({ context, target, found }: Run): Promise<readonly ClientLogin[]> {
-  if (target.test || target.replacesNothing || target.oldSecrets || !target.commands?.logins) return [];
+  if (target.test || target.replacesNothing || target.oldSecrets || !target.commands?.logins?.write) return [];
   const isDescribed = ({ user }: Login): boolean => found.logins?.accounts.some((each) => each.user === user) === true;
   return (await clientLogins(context, target)).filter((each) => !isDescribed(each));
 }
@@ -78,7 +78,7 @@ export async function adoptPassword(
 
 /** Checks the accounts of the running database whose passwords are in no Secret. */
 export async function checkOtherAccounts(run: Run, workload: Workload): Promise<void> {
-  if (!keepsLogins(run)) return;
+  if (!comparesLogins(run)) return;
   const logins = [
     ...loginsOf(run.target, secretsOf(run)),
     ...literalLoginsOf(run.target),

@@ -11,6 +11,7 @@ import harm from './harm.sh?raw' with { type: 'text' };
 import load from './load.sh?raw' with { type: 'text' };
 import { LOGIN } from './login.ts';
 import read from './read.sh?raw' with { type: 'text' };
+import readLogins from './read-logins.sh?raw' with { type: 'text' };
 import save from './save.sh?raw' with { type: 'text' };
 import settings from './settings.sh?raw' with { type: 'text' };
 import survey from './survey.sh?raw' with { type: 'text' };
@@ -66,6 +67,7 @@ export const redisBackup: BackupProfile = {
   count: inServer(`${assign('CHECKSUM', checksum)}\n${count}`, '{state}', '{checksums}'),
   load: onFiles(load),
   finish: onFiles(...LOGIN, finish),
+  logins: { read: inServer(readLogins) },
   read: inServer(read),
   checks: [{ name: 'redis-check-rdb', stage: 'files', command: onFiles(checkRdb) }],
   durableWrite: inServer(settings + durableWrite),

@@ -10,16 +10,21 @@ import { currentOf } from '../in-place.ts';
 import type { Run } from '../run.ts';
 
 /** The safety copy that undoes a restore has the right logins itself. */
-export const keepsLogins = ({ target, undoes }: Pick<Run, 'target' | 'undoes'>): boolean =>
-  target.inPlace && !target.oldSecrets && undoes === undefined && target.commands?.logins !== undefined;
+export const comparesLogins = ({ target, undoes }: Pick<Run, 'target' | 'undoes'>): boolean =>
+  target.inPlace && !target.oldSecrets && undoes === undefined && backupMethodOf(target.profile)?.logins !== undefined;
+
+/** A copy of volumes cannot be given other logins. */
+export const keepsLogins = (run: Pick<Run, 'target' | 'undoes'>): boolean =>
+  comparesLogins(run) && run.target.commands?.logins?.write !== undefined;
 
 /** Call it while the replaced database still serves. */
 export async function notePresentLogins(run: Run): Promise<void> {
   const { context, target, found } = run;
-  const current = keepsLogins(run) ? await currentOf(context, target) : null;
+  const current = comparesLogins(run) ? await currentOf(context, target) : null;
   if (current === null) return;
   const workload = await workloadOf(context, current);
-  const isSameKind = backupMethodOf(workload.profile)?.logins?.read.join() === target.commands?.logins?.read.join();
+  const [present, saved] = [workload, target].map(({ profile }) => backupMethodOf(profile)?.logins?.read.join());
+  const isSameKind = present === saved;
   if (isSameKind) found.logins = (await readLogins(context, workload)) ?? found.logins;
 }
 
@@ -32,10 +37,11 @@ function descendsFromBackup({ target, stored }: Run, { identity }: Logins): bool
 export async function writePresentLogins(run: Run, loader: Member, locations: Values): Promise<void> {
   const { context, target, found, journal } = run;
   const { logins } = found;
-  if (logins === undefined || logins.accounts.length === 0) return;
+  const command = target.commands?.logins?.write;
+  if (command === undefined || logins === undefined || logins.accounts.length === 0) return;
   const input = `${descendsFromBackup(run, logins) ? 'lock' : 'keep'}\n${logins.text}`;
   await loader
-    .run(target.commands!.logins!.write, locations, { input: Readable.from([Buffer.from(input)]) })
+    .run(command, locations, { input: Readable.from([Buffer.from(input)]) })
     .catch(failedTo(context, "the data could not be given the present logins (--old-secrets keeps the backup's)"));
   await journal.save({ hasPresentLogins: true });
 }
@@ -47,7 +53,8 @@ export async function writePresentLogins(run: Run, loader: Member, locations: Va
 export async function confirmLogins(run: Run, workload: Workload, hasSecret: (user: string) => boolean): Promise<void> {
   const { context, target, found, journal } = run;
   const present = found.logins;
-  const isUnknown = present === undefined && target.replacesSource && !journal.state.hasPresentLogins;
+  const areInData = backupMethodOf(target.profile)?.logins?.write !== undefined;
+  const isUnknown = present === undefined && areInData && target.replacesSource && !journal.state.hasPresentLogins;
   if (present === undefined && !isUnknown) return;
   const restored = await readLogins(context, workload);
   if (restored === undefined) {

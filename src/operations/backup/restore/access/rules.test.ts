@@ -7,6 +7,8 @@ it.each([
   ['redis.conf', 'user app on >leaked', 'user app on >fresh', 'present'],
   ['my.cnf', '[mysqld]\nskip-grant-tables', '[mysqld]', 'present'],
   ['POSTGRES_HOST_AUTH_METHOD', 'trust', undefined, 'present'],
+  ['POSTGRES_PASSWORD', 'leaked', 'fresh', 'present'],
+  ['my.cnf', '[client]\npassword = leaked', '[client]\npassword = fresh', 'present'],
   ['postgresql.conf', 'work_mem = 4MB\nssl = on', 'work_mem = 8MB\nssl = on\n# ssl = off', 'saved'],
 ])('in %s, %j or %j: takes the %s one', (key, saved, present, wanted) => {
   const { data } = withPresentFiles({ data: { [key]: saved } }, { data: { [key]: present } });

@@ -17,15 +17,20 @@ const ACCESS_RULE = [
 
 const isRule = (line: string): boolean => !line.startsWith('#') && ACCESS_RULE.some((pattern) => pattern.test(line));
 
-const rulesIn = (lines: readonly string[]): string =>
+/** A pod template's passwords are kept separately, by `literals.ts`. */
+const hasPassword = (line: string): boolean =>
+  !line.startsWith('#') && /(passw(or)?d|masterauth|token|secret)\w*["']?\s*[=: ]/i.test(line);
+
+const rulesIn = (lines: readonly string[], counts = isRule): string =>
   lines
     .map((line) => line.trim())
-    .filter(isRule)
+    .filter(counts)
     .join('\n');
 
 /** Each file whose rules have changed since the backup keeps its present text. */
 export function withPresentFiles(saved: KubeObject, live: KubeObject): KubeObject {
-  const rulesOf = (key: string, text = ''): string => rulesIn(`${key}=${text}`.split('\n'));
+  const rulesOf = (key: string, text = ''): string =>
+    rulesIn(`${key}=${text}`.split('\n'), (line) => isRule(line) || hasPassword(line));
   const data = Object.entries<string>(saved.data ?? {}).flatMap(([key, text]) => {
     const present: string | undefined = live.data?.[key];
     if (rulesOf(key, text) === (present === undefined ? '' : rulesOf(key, present))) return [[key, text]];
