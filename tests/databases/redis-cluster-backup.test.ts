@@ -134,10 +134,18 @@ describe.skipIf(!kubectl || !image || !has('restic'))('the backup of a Redis Clu
 
   it('is restored in place', async () => {
     await cli(rig.source, 0, 'DEL {a}hash', 'SET later 1');
-    expect(await restore(rig.source.kube, path, '--in-place')).toMatchObject({
-      verified: true,
-      safetyCopy: expect.any(String),
-    });
+    const { kube } = rig.source;
+    // It ends with its pod, and so never writes to the restored cluster.
+    const write = ['exec', 'redis-cluster-0', '--', ...'valkey-cli -c -r -1 -i 0.01 incr {b}n'.split(' ')];
+    const counting = kube.ok(write, { timeoutMs: 600_000 }).catch(({ stdout }) => stdout);
+    await soon(() => cli(rig.source, 0, 'EXISTS {b}n')).toBe('(integer) 1');
+    const replaced = await restore(kube, path, '--in-place');
+    expect(replaced).toMatchObject({ verified: true, safetyCopy: expect.any(String) });
+    const last = Number((await counting).match(/^\d+$/gm).at(-1));
+    const before = rig.in('before');
+    await restore(before.kube, replaced.safetyCopy);
+    expect(Number(JSON.parse(await cli(before, 0, 'GET {b}n')))).toBeGreaterThanOrEqual(last);
+    await destroy(before);
     await expectData(rig.source);
     expect(await cli(rig.source, 0, 'GET later')).toBe('(nil)');
   });

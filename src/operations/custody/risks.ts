@@ -96,7 +96,7 @@ export const RISKS = {
   },
   'locked-accounts': {
     harm: 'Some clients can no longer log in, such as those that keep an old password, or accounts of MySQL that use `mysql_native_password`.',
-    commands: '`rotate`, `upgrade`, `migrate`',
+    commands: '`rotate`, `upgrade`, `migrate`, `restore`',
   },
   'unsupported-upgrade': {
     harm: "The upgrade breaks a rule of the database's vendor. It may stop halfway with no way back, or leave data without replicas.",
@@ -109,6 +109,10 @@ export const RISKS = {
   'own-credentials': {
     harm: "Your own store credentials are copied into a Secret, where all who can read the namespace's Secrets get them.",
     commands: '`restore --protect`',
+  },
+  'stored-passwords': {
+    harm: 'A file in which a server has stored a password goes to the store unencrypted.',
+    commands: '`backup`, `protect`, `restore --in-place --overwrite`',
   },
   'open-network': {
     harm: 'A restored or migrated database is reachable by clients that could not reach its source, or can connect to what its source uses.',

@@ -35,6 +35,7 @@ import type { StoredBackup } from '../stored.ts';
 import { takesAnyPassword } from './access/accounts.ts';
 import { withLatestPolicies, withLatestSecrets } from './access/latest.ts';
 import { withNetworkRules } from './access/network.ts';
+import { withPresentRules } from './access/rules.ts';
 import { secretsFor, withSourceValues } from './access/secrets.ts';
 import { type ChosenVolumes, chooseVolumes } from './choose-volumes.ts';
 import { labelledAsCopy } from './copy-label.ts';
@@ -126,6 +127,8 @@ export interface Target extends ChosenVolumes {
   readonly peers: readonly KubeObject[];
   /** The Secrets that the target has, and that stay as they are. */
   readonly keptSecrets: readonly string[];
+  /** True if the user chose to go back to the passwords of the backup. */
+  readonly oldSecrets: boolean;
   /** The Secrets that overwrite any of the same name. */
   readonly replacedSecrets: readonly string[];
   /** How the database's background work is turned off, in a test or a copy. */
@@ -256,7 +259,7 @@ export async function targetOf(
   const { oldSecrets = false, earlierSecrets: earlier = [] } = choices;
   const isRenamed = (choices.name ?? spec.statefulSet) !== spec.statefulSet;
   const place = { namespace, test, inPlace, isRenamed, oldSecrets };
-  if (oldSecrets && ![...stored.manifests, ...(choices.peers ?? [])].some(hasValues))
+  if (oldSecrets && !inPlace && ![...stored.manifests, ...(choices.peers ?? [])].some(hasValues))
     throw new OperationError(`${address} has no values of Secrets. Nothing was changed. Omit --old-secrets`);
   const profile = await profileIn(context, stored.manifests, backup);
   const commands = restoreMethodOf(profile, backup);
@@ -288,6 +291,7 @@ export async function targetOf(
   const isCopy = isMoved && !test && !sourceIsGone;
   const quiet = (test ? QUIET : isCopy ? COPY_QUIET : undefined)?.get(profile?.name);
   const move = { from: metadata.namespace, to: namespace, profile, test, quiet, peers };
+  if (replacesSource && !oldSecrets) saved = await withPresentRules(context, namespace, saved);
   const apart = replacesSource ? { objects: saved, changed: [], shares: [] } : setApart(named.objects, move);
   const { objects: own, changed } = isCopy ? withoutPublicAddresses(apart.objects) : { ...apart, changed: [] };
   const found = own.find(isWorkload)!;
@@ -377,7 +381,7 @@ export async function targetOf(
       `the copy cannot reach the Services and members of ${metadata.namespace}/${spec.statefulSet} by name. To allow that, remove the hostAliases from its pod template`,
     );
   const ruled = test ? inTest : await withNetworkRules(context, backup, set, others, inPlace);
-  const rest = source && !test ? await withoutEgress(context, set, ruled, source) : ruled;
+  const rest = source && !test ? await withoutEgress(context, set, ruled, source, profile) : ruled;
   const fieldManagers = recordedManagers(manifests);
   return {
     startsEmpty: isMetadataStore(backup),
@@ -391,6 +395,7 @@ export async function targetOf(
     changed: [...apart.changed, ...changed],
     quiet,
     replacesSource,
+    oldSecrets,
     keptSecrets: kept,
     replacedSecrets: replacing,
     storage,

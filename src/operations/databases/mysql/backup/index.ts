@@ -12,9 +12,11 @@ import harm from './harm.sh?raw' with { type: 'text' };
 import header from './header.sh?raw' with { type: 'text' };
 import load from './load.sh?raw' with { type: 'text' };
 import { binaryLog } from './log.ts';
+import logins from './logins.sh?raw' with { type: 'text' };
 import physicalLoad from './physical-load.sh?raw' with { type: 'text' };
 import physicalSave from './physical-save.sh?raw' with { type: 'text' };
 import physicalSurvey from './physical-survey.sh?raw' with { type: 'text' };
+import readLogins from './read-logins.sh?raw' with { type: 'text' };
 import rowsSed from './rows.sed?raw' with { type: 'text' };
 import rowsSql from './rows.sql?raw' with { type: 'text' };
 import save from './save.sh?raw' with { type: 'text' };
@@ -23,9 +25,20 @@ import snapshot from './snapshot.sh?raw' with { type: 'text' };
 import survey from './survey.sh?raw' with { type: 'text' };
 import surveyMemory from './survey-memory.sh?raw' with { type: 'text' };
 import surveyServer from './survey-server.sh?raw' with { type: 'text' };
+import temporaryAccount from './temporary-account.sh?raw' with { type: 'text' };
+import writeLogins from './write-logins.sh?raw' with { type: 'text' };
 
 const QUERY = `result=$(sql \${2:+--database="$2"} -e "$1")
 [ "$result" = NULL ] || printf '%s\\n' "$result"`;
+
+function accountCommands(flavor: Flavor, isLogged: boolean): Pick<BackupProfile, 'adoptPassword' | 'logins'> {
+  const onAccounts = (...scripts: readonly string[]) =>
+    onFiles(flavor, 'password', `is_logged=${Number(isLogged)}`, temporaryAccount, ...scripts);
+  return {
+    adoptPassword: onAccounts(adoptPassword),
+    logins: { read: inServer(flavor, [logins, readLogins]), write: onAccounts(logins, writeLogins) },
+  };
+}
 
 /** SQL dumps of MySQL and MariaDB. */
 export function dumpBackup(flavor: Flavor): BackupProfile {
@@ -36,7 +49,7 @@ export function dumpBackup(flavor: Flavor): BackupProfile {
     save: inServer(flavor, [...prelude, WATCHDOG, harm, `save() {\n${save}}`, 'watch_output save "$@"']),
     count: inServer(flavor, [count], '{state}', '{checksums}'),
     load: onFiles(flavor, 'load', load),
-    adoptPassword: onFiles(flavor, 'password', 'is_logged=1', adoptPassword),
+    ...accountCommands(flavor, true),
     accounts: [
       ...mysqlAccounts.conventions,
       { passwords: ['MARIADB_GALERA_MARIABACKUP_PASSWORD'], users: ['MARIADB_GALERA_MARIABACKUP_USER'] },
@@ -64,7 +77,7 @@ export function physicalBackup(flavor: Flavor): BackupProfile {
     load: onFiles(flavor, 'load', physicalLoad),
     // A physical restore writes nothing to the binary log, so replicas cannot get the data by replication.
     loadsEveryMember: true,
-    adoptPassword: onFiles(flavor, 'password', 'is_logged=0', adoptPassword),
+    ...accountCommands(flavor, false),
     checks: checks.filter(({ stage }) => stage === 'server'),
   };
 }
