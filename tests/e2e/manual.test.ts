@@ -51,7 +51,8 @@ const PLACES: readonly (readonly [RegExp, string])[] = [
   ],
   [/\/backups\/db-\d+t\d+z/g, '$(ls -d ~/backups/db-* | tail -n 1)'],
   [/ \/backups\b/g, ' ~/backups'],
-  [/--at \S+/g, '--at $(date -u +%FT%TZ)'],
+  // The example's database has no log that could reach a time.
+  [/--at \S+/g, '--at $(date -u +%FT%TZ) --accept other-data'],
   [/^export AWS_.*/gm, ''],
   [/--context production/g, '--context prod'],
   // These need a backup of the present database, and the newest one of the earlier pages is encrypted or was restored.
