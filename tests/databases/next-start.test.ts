@@ -167,7 +167,10 @@ describe.skipIf(!has('redis-server'))('Redis', () => {
     server.ask('ACL SETUSER app on ">from a Secret"\n');
     expect((await settings(declared)).dangers).toEqual([]);
     server.ask('ACL SETUSER app resetpass >fresh\nACL SETUSER filed off\n');
-    expect((await settings(declared)).dangers).toEqual([...one('user app its former'), ...one('user filed its former')]);
+    expect((await settings(declared)).dangers).toEqual([
+      ...one('user app its former'),
+      ...one('user filed its former'),
+    ]);
   });
 
   it.each([
