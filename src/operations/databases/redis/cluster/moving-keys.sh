@@ -33,7 +33,8 @@ keep() {
 quoted() { printf '"%s"' "$(printf %s "$1" | od -An -v -tx1 | tr -d '\n' | sed 's/  */\\x/g; s/\\x$//')"; }
 # Clients use a key on the source for as long as it is there, so that value replaces the target's.
 move_rest() {
-  keyspace=$(cli INFO keyspace) && [ "$(cli -h "$2" PING)" = PONG ] || fail "$2 cannot be reached"
+  keyspace=$(cli INFO keyspace) || fail 'the keys cannot be counted'
+  [ "$(cli -h "$2" PING)" = PONG ] || fail "$2 cannot be reached"
   auth=${REDISCLI_AUTH:+AUTH${login:+2 $(quoted "$login")} $(quoted "$REDISCLI_AUTH")}
   for database in $(printf '%s\n' "$keyspace" | sed -n 's/^db\([0-9]*\):.*/\1/p'); do
     until [ "$(cli -n "$database" CLUSTER COUNTKEYSINSLOT "$1")" = 0 ]; do
