@@ -71,7 +71,7 @@ describe.skipIf(!canRun || !IMAGES.every(canBuild))(
       const before = await shop.digest();
       await retry('the replica streams', () => shop.run(command(shop, '--dry-run')));
       const stopWriting = keepWriting(shop);
-      const result = await shop.run(command(shop)).finally(stopWriting);
+      const result = await shop.run(command(shop, '--accept=partial-backup')).finally(stopWriting);
       const acknowledged = await stopWriting();
       expect(result.steps.map(({ name }) => name)).toEqual(['backup', 'rehearse', 'convert', 'check']);
       expect([await major(shop), await shop.digest()]).toEqual(['18', before]);

@@ -109,25 +109,20 @@ describe.skipIf(kubectl === undefined || !hasPostgres || redis === null)('the ch
     expect(readFileSync(join(path, 'backup.yaml'), 'utf8')).not.toContain('verifiedAt');
   });
 
-  it('saves and restores the rows of unlogged tables, and says so if it cannot', async () => {
+  it('restores no backup without the data of unlogged tables and sequences unasked', async () => {
     const store = join(home, 'unlogged');
-    await sql(String.raw`create schema "a b";
-      create unlogged table "a b"."it's %s" (id int generated always as identity primary key, t int references t,
-        note text, twice int generated always as (id * 2) stored, doc json);
-      insert into "a b"."it's %s" (t, note, doc) values (1, E'\\.\n:x é', '{}'), (2, null, null);
-      create unlogged table "a b".twins as select 0.1::float8 + 0.2 n from generate_series(1, 2)`);
-    const { path, status } = await backUp(cluster.kube, 'sts/pg', store);
-    expect(status.inventory!.notSaved.filter(({ name }) => name.includes('unlogged'))).toEqual([]);
-    const queries = [
-      String.raw`select count(*) = 2 and max(twice) = 4 and max(note) = E'\\.\n:x é' from "a b"."it's %s"`,
-      'select count(*) = 2 from "a b".twins where n = 0.1::float8 + 0.2',
-      `select pg_sequence_last_value(pg_get_serial_sequence('"a b"."it''s %s"', 'id')) = 2`,
-    ];
-    expect(await test(path, ...queries.flatMap((query) => ['--query', query]))).toMatchObject({ verified: true });
+    await sql('create schema "a b"; create table "a b".bulk as select 1');
+    await backUp(cluster.kube, 'sts/pg', store);
+    await sql('alter table "a b".bulk set unlogged; create unlogged sequence "a b".numbers');
     await backUp(cluster.kube, 'sts/pg', store, '--log');
-    await expect(restore(cluster.kube.in('copy'), join(store, 'pg'))).rejects.toThrow('--accept volatile-data');
-    await sql(`create unlogged table "a b".files as select repeat('x', 9000000) body`);
-    await expect(backUp(cluster.kube, 'sts/pg', store)).rejects.toThrow(/files has a row above 8 MiB/);
+    const replayed = await harmed(restore(cluster.kube.in('replayed'), join(store, 'pg')));
+    expect(replayed.warnings.join()).toMatch(/the log does not have the data of unlogged/);
+    await cluster.kube.ok(['delete', 'namespace', 'replayed', '--wait=false']);
+
+    const { path, warnings } = await harmed(backUp(cluster.kube, 'sts/pg', store));
+    for (const name of ['table postgres."a b".bulk', 'sequence postgres."a b".numbers'])
+      expect(warnings.join()).toContain(`unlogged ${name}`);
+    await expect(restore(cluster.kube.in('copy'), path)).rejects.toThrow('--accept volatile-data');
     await sql('drop schema "a b" cascade');
   });
 

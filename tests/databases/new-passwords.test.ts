@@ -30,8 +30,10 @@ const mysqlFamily = (name: string, replicas: number) => ({
     sql(kube, `${name}-0`, 'create database if not exists s; drop table if exists s.t; create table s.t as select 1 n'),
   count: (kube: Kube) => sql(kube, `${name}-${replicas - 1}`, 'select count(*) from s.t').then(Number),
   ask: (kube: Kube, text: string) => sql(kube, `${name}-0`, text),
-  create: USERS.map((user) => `create user ${user} identified by 'old'; grant select on s.* to ${user};`).join(''),
-  change: `alter user rotated identified by 'new'; alter user locked account lock; drop user dropped;
+  create: [...USERS, 'secured']
+    .map((user) => `create user ${user} identified by 'old'; grant select on s.* to ${user};`)
+    .join(''),
+  change: `alter user rotated identified by 'new'; alter user locked account lock; drop user dropped; alter user secured require ssl;
     create table s.later (n int); create user added identified by 'new'; grant select on s.later to added; grant select on s.* to added`,
   logsIn: (kube: Kube, user: string, password: string) =>
     succeeds(
@@ -175,6 +177,7 @@ it.for(SUBJECTS)('restores the data of a $name, and not its old passwords', asyn
   const { keptVolumes } = await restore(kube, path, '--in-place');
   await expectPresentLogins(subject, kube);
   if (name === 'postgres') await expectOtherWays(subject, kube, path, keptVolumes);
+  if (adapt) expect(await ask(kube, 'show create user secured')).toContain('REQUIRE SSL');
   if (name === 'mariadb') {
     await restore(kube.in('copy'), path);
     const schedulers = [kube, kube.in('copy')].map((each) => ask(each, 'select @@event_scheduler'));

@@ -51,7 +51,6 @@ export const driverFile = (name: string): string => `data.file.${name}`;
 export const dataFilesOf = (backup: Backup): readonly DataFile[] => [
   ...(backup.spec.method === undefined ? [dataOf(backup)] : []),
   ...(backup.status.files ?? []),
-  ...(backup.status.volatileRows ? [backup.status.volatileRows] : []),
   ...(backup.status.volumes ?? []).flatMap(({ archive }) => archive ?? []),
 ];
 

@@ -83,8 +83,6 @@ export interface BackupStatus extends Measured {
   readonly consistency?: Consistency;
   /** The files that a backup driver saved. `data` then has the driver's index, as JSON. */
   readonly files?: readonly StoredFile[];
-  /** The rows of PostgreSQL's unlogged tables, as SQL. Absent if there are no such tables, and in earlier releases. */
-  readonly volatileRows?: StoredFile;
   /**
    * If the database spans several StatefulSets, these are the ones other than `spec.statefulSet`. `files`, `volumes`
    * and the manifests cover them too.
@@ -311,8 +309,8 @@ export const bytesOf = ({ archive, restic }: SavedVolume): number => archive?.by
 
 /** How many bytes the whole backup adds to the store. */
 export function storedBytes({ spec, status }: Backup): number {
-  const { volumes = [], files = [], databaseFiles, volatileRows } = status;
-  const bytes = files.reduce((sum, each) => sum + each.bytes, status.bytes + (volatileRows?.bytes ?? 0));
+  const { volumes = [], files = [], databaseFiles } = status;
+  const bytes = files.reduce((sum, each) => sum + each.bytes, status.bytes);
   if (spec.method !== undefined) return bytes;
   return volumes.reduce((sum, each) => sum + bytesOf(each), bytes + (databaseFiles?.addedBytes ?? 0));
 }

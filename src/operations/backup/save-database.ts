@@ -17,7 +17,7 @@ import { recordContents } from './proof/record-contents.ts';
 import { owned } from './retention/owner.ts';
 import { copiedVolumes, endOf, readManifests, type SaveOrder, savedElsewhere } from './save.ts';
 import { describe, type Source } from './source.ts';
-import { saveVolatileRows } from './volatile-rows.ts';
+import { reportUnsavedRows } from './volatile-rows.ts';
 import { layoutOf, saveDatabaseFiles } from './volumes/database-files.ts';
 import { planVolumes } from './volumes/plan.ts';
 import { type Into, saveVolumes } from './volumes/save.ts';
@@ -169,22 +169,21 @@ export async function saveDatabase(context: Context, given: Source, order: SaveO
     ahead.readBack();
     const contents = await count();
     const log = await finishSpan({ messages, isConsistent: survey?.isConsistent !== false });
-    const { volatileRows, survey: covered } = await saveVolatileRows(context, source, write);
+    reportUnsavedRows(context, survey);
     // Copy the other claims after the database, so that the backup has every file that a database row refers to.
     const { volumes, copied } = await copyOtherClaims(context, source, order, into);
     const { file: _, ...written } = data;
     const status = {
       holdsUntil,
-      endedAt: volumes.length > 0 || volatileRows ? endOf(context) : copiedAt,
+      endedAt: volumes.length > 0 ? endOf(context) : copiedAt,
       position: leader.facts.received,
       ...(log && { log }),
       ...written,
       ...files,
-      ...(volatileRows && { volatileRows }),
       contents,
       ...(volumes.length > 0 && { volumes }),
       inventory: {
-        ...inventoryOf({ set, pod: leader.pod, container, survey: covered, markers, copied, manifests, ...read }),
+        ...inventoryOf({ set, pod: leader.pod, container, survey, markers, copied, manifests, ...read }),
         claimSizes,
         claimUids,
       },

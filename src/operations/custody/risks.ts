@@ -57,8 +57,8 @@ export const RISKS = {
     option: 'discard',
   },
   'volatile-data': {
-    harm: 'A member stops although some of its data is only in memory or outside its claims. It has the effect of `rollout.allowDataLoss` for one run.',
-    commands: `${RESTARTS}, \`switchover\`, \`restore --in-place\`, \`volumes use\``,
+    harm: 'A member stops although some of its data is only in memory or outside its claims, or a restore lacks the rows of unlogged or `MEMORY` tables. It has the effect of `rollout.allowDataLoss` for one run.',
+    commands: `${RESTARTS}, \`switchover\`, \`restore\`, \`volumes use\``,
   },
   'other-server': {
     harm: 'A second database server in the pod, which the backup leaves out, may restart without its data.',
@@ -124,7 +124,7 @@ export const RISKS = {
   },
   'partial-backup': {
     harm: 'A backup lacks some of the data, such as the messages of a running RabbitMQ.',
-    commands: '`backup`, `protect`',
+    commands: '`backup`, `protect`, `upgrade`, `migrate`',
   },
   'changed-settings': {
     harm: 'The new server has other settings that change the results of queries, such as the time zone.',

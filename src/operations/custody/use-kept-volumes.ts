@@ -49,6 +49,7 @@ import {
   type VolumeSet,
   workloadNamedIn,
 } from './swap/volume-set.ts';
+import { checkWayBack } from './swap/way-back.ts';
 import { unfinishedWork } from './unfinished.ts';
 
 /** @throws OperationError if a running replica has data that its restart would discard */
@@ -127,6 +128,7 @@ async function checkUse(
   if (current === null) return;
   await checkCanStop(context, current);
   await checkSharedPositions(context, typed(current));
+  await checkWayBack(context, typed(current));
   if (set.migration !== undefined) return checkOtherSide(context, set);
   await checkReplicaSets(context, typed(current));
   await checkServicesFollow(context, typed(current), typed(set.workload), set.objects);

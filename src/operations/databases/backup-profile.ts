@@ -66,11 +66,6 @@ export interface BackupProfile {
   readonly confirmLeader?: (session: Session, leader: string) => Promise<string | undefined>;
   /** Prints the data. */
   readonly save: Command;
-  /**
-   * Built-in profiles only: `save` prints the data that `survey` calls `volatile`, and `load` reads that into the
-   * restored server once it runs. `load` must be safe to repeat.
-   */
-  readonly volatile?: { readonly save: Command; readonly load: Command };
   /** Used instead of `save` if a mover (a helper pod that mounts the volumes) can reach the backup store. */
   readonly files?: FileBackup;
   /**
@@ -112,7 +107,8 @@ export interface BackupProfile {
   readonly logins?: {
     /**
      * Prints a row for each account: `account`, its name in hex, 00 and its host or database in hex, 1 if it may log in,
-     * and its credentials as one word. A row `identity` has the database's own ID. Anything else is only for `write`.
+     * and its credentials as one word. A row `identity` has the database's own ID, and a row `safeguard` a setting
+     * that protects all connections. Anything else is only for `write`.
      */
     readonly read: Command;
     /**

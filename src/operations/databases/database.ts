@@ -61,6 +61,8 @@ export interface Database {
   readonly slowClients?: RegExp;
   /** Settings that can lose acknowledged writes. */
   readonly unsafeSettings?: RegExp;
+  /** Its passwords are part of its data, and a restore cannot give it others. */
+  readonly hasFixedPasswords?: true;
   /** `NAME=value` variables that turn authentication off. */
   readonly noAuthentication?: RegExp;
   /** The number of components in a full version number, for example 2 for 17.2. Default: 3. */

@@ -86,10 +86,7 @@ async function omissionsOf({ client }: Context, namespace: string, path: string)
   if (inventory === undefined) return [gap.NotChecked({ what: 'whether the backup has all data' })];
   // The plan has one gap for all the Secrets that need a key.
   const omissions = inventory.notSaved.filter(({ reason }) => reason !== NEEDS_KEY);
-  const unlogged = inventory.saved
-    .filter((name) => name.startsWith('unlogged table '))
-    .map((name) => ({ name: `the changes to ${name}`, reason: 'only backups have its rows, and the log does not' }));
-  return [...omissions, ...unlogged].map(({ name, reason: why }) => gap.NotSaved({ name, why }));
+  return omissions.map(({ name, reason: why }) => gap.NotSaved({ name, why }));
 }
 
 /** Says why an active Job of the schedule has not started: its pod is Pending, or was rejected. */

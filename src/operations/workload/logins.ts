@@ -16,6 +16,8 @@ interface DatabaseAccount {
 export interface Logins {
   readonly identity: string | undefined;
   readonly accounts: readonly DatabaseAccount[];
+  /** The settings that protect all connections. */
+  readonly safeguards: readonly string[];
   /** What the database's `logins.read` has printed. */
   readonly text: string;
 }
@@ -27,7 +29,8 @@ function parseLogins(text: string): Logins {
       ? { user: Buffer.from(name, 'hex').toString(), key: `${name} ${place}`, logsIn: state === '1', credentials }
       : [],
   );
-  return { identity: rows.find(([kind]) => kind === 'identity')?.[1], accounts, text };
+  const safeguards = rows.flatMap(([kind, setting = '']) => (kind === 'safeguard' ? setting : []));
+  return { identity: rows.find(([kind]) => kind === 'identity')?.[1], accounts, safeguards, text };
 }
 
 /** Undefined if the database cannot be asked, or has no command for it. */
@@ -58,4 +61,9 @@ export function changedUsers(one: Logins, other: Logins): readonly string[] {
     each.key === key && (each.logsIn !== logsIn || (logsIn && each.credentials !== credentials));
   const changed = one.accounts.filter((account) => other.accounts.some((each) => differs(account, each)));
   return [...new Set(changed.map(({ user }) => user))];
+}
+
+export function reportLostSafeguards(context: Context, before: Logins, after: Logins): void {
+  for (const setting of before.safeguards.filter((each) => !after.safeguards.includes(each)))
+    context.harm('exposed-data', `the replaced database had ${setting}, and this one does not. Set it again`);
 }

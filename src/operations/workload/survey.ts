@@ -102,3 +102,6 @@ export interface Omission {
   readonly name: string;
   readonly reason: string;
 }
+
+/** Whether an omission names an unlogged table or sequence. Its data survives a clean stop, but no crash or restore. */
+export const isUnlogged = (name: string): boolean => name.startsWith('unlogged ');

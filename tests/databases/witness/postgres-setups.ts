@@ -153,10 +153,6 @@ const data = {
   ddl(setup) {
     setup.data.ddl = true;
   },
-  'unlogged-table'(setup) {
-    setup.data.prepare = 'create schema cache; create unlogged table cache.sessions as select 1 as id;';
-    setup.notSaved.push('sessions');
-  },
 };
 
 const refusals = {

@@ -111,7 +111,6 @@ export function inventoryOf(source: Source): Inventory {
       account(`${name} ${path}`, "it is in the container's file system, so changes that are not in the image are lost");
   }
   notSaved.push(...(survey?.missing ?? []));
-  for (const name of survey?.volatile ?? []) if (!notSaved.some((each) => each.name === name)) saved.push(name);
 
   const more = notSaved.length - MAX_OMISSIONS;
   return {

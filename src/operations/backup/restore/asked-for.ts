@@ -8,6 +8,7 @@ import { piecesOfLog } from '../log-pieces.ts';
 import { isFromFuture } from '../retention.ts';
 import type { StoredBackup } from '../stored.ts';
 import { leaderChangeIn } from '../stored-log.ts';
+import { checkNoVolatileRows } from '../volatile-rows.ts';
 import { type Doubts, doubtsAbout } from './find.ts';
 import type { Request } from './plan.ts';
 
@@ -52,12 +53,7 @@ export async function checkAskedFor(
   // A test gives no client its data, and is how a failed backup is cleared.
   if (test) return reasons.forEach((each) => void context.note(each));
   if (reasons.length > 0) refuseUnlessAccepted(context, 'other-data', reasons.join('; '));
-  if (pieces.length > 0 && backup.status.volatileRows !== undefined)
-    refuseUnlessAccepted(
-      context,
-      'volatile-data',
-      `the log does not record unlogged tables, so they would be empty. For their rows and all other data as of ${holdsUntil}, restore ${shellQuote(address)}`,
-    );
+  if (part === undefined) checkNoVolatileRows(context, backup);
   if (isNamed && failure) context.warn('next-step', `${failure}. Check its data before clients connect`);
   const isAlone = isNamed && at === undefined && part === undefined;
   if (isAlone && (await piecesOfLog(store, backup)).length > 0) context.note(LOG_FOLLOWS);

@@ -18,7 +18,6 @@ function filesOf({ stored, pieces, target }: Planned): readonly Input[] {
   return [
     ...(hasData ? [stored, ...pieces] : []).map(dataIn),
     ...(hasData ? (backup.status.files ?? []) : []).map((file) => ({ of: stored, file })),
-    ...(hasData && backup.status.volatileRows ? [{ of: stored, file: backup.status.volatileRows }] : []),
     ...target.volumes.flatMap(({ saved: { archive } }) => (archive ? { of: stored, file: archive } : [])),
   ];
 }

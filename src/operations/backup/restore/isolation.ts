@@ -11,7 +11,7 @@ export const ISOLATION = 'perdure-restore-test';
  * Traffic to the API server is allowed by port instead of by address. With some network plugins, a rule for the API
  * server's address would not match that traffic.
  */
-export const API_PORTS = [443, 6443, 8443].map((port) => ({ protocol: 'TCP', port }));
+const API_PORTS = [443, 6443, 8443].map((port) => ({ protocol: 'TCP', port }));
 export const DNS_PORTS = ['UDP', 'TCP'].map((protocol) => ({ protocol, port: 53 }));
 
 export function egressPolicy(name: string, podSelector: object | null, egress: readonly object[]): KubeObject {

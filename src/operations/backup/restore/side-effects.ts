@@ -8,6 +8,7 @@ import { examineReplicas } from '../../custody/swap/replica-data.ts';
 import { checkReplicaSets } from '../../custody/swap/replica-sets.ts';
 import { checkServicesFollow } from '../../custody/swap/services.ts';
 import { checkSharedPositions } from '../../custody/swap/shared-positions.ts';
+import { checkWayBack } from '../../custody/swap/way-back.ts';
 import { nameOf } from '../../workload/objects.ts';
 import type { Backup } from '../format.ts';
 import { manifestOf } from '../manifests.ts';
@@ -32,6 +33,7 @@ export async function checkDependents(context: Context, target: Target): Promise
   if (set === null) return;
   await checkReplicaSets(context, set);
   await checkSharedPositions(context, set);
+  await checkWayBack(context, set);
   await checkServicesFollow(context, set, target.set, target.objects);
 }
 

@@ -10,7 +10,6 @@ import { checkChecksums, verifiesWhileLoading } from './checksums.ts';
 import { checkFit } from './driver.ts';
 import { isolate, stopBackgroundWork } from './isolate.ts';
 import { loadData, loadOthers, membersOf, startLoader, updatePassword } from './load.ts';
-import { loadVolatileRows } from './load-volatile.ts';
 import { loadDatabaseFiles, loadVolumes } from './load-volumes.ts';
 import { loaderPodName } from './loader.ts';
 import { clearPlace, stopAndCopy } from './overwrite.ts';
@@ -180,12 +179,6 @@ function workloadSteps({ target, verify, stored, pieces }: Planned): readonly St
       judgesBackup: true,
       run: on(target, startMember),
     },
-    ...when(pieces.length === 0 && stored.backup.status.volatileRows && target.commands.volatile, {
-      name: 'load-volatile',
-      description: 'load the rows of unlogged tables',
-      judgesBackup: true,
-      run: on(target, loadVolatileRows),
-    }),
     { name: 'check', description: 'check the restored database', judgesBackup: true, run: on(target, checkServer) },
     ...finish(others > 0 ? `start ${counted(others, 'more member')}` : 'finish'),
     ...when(target.inPlace && verify && set.spec.replicas !== 0, {

@@ -6,7 +6,7 @@ find . -maxdepth 4 \( -name base -o -name pg_wal \) -prune -o -type f \( -name '
   case $file in
     *.info) sed -n 6p "$file" | grep -q . ;;
     *pgpass) grep -qE '^([^#:][^:]*:)([^:]*:){3}.' "$file" ;;
-    *) grep -qE "^(primary_conninfo.*(password *=|://[^/@ ]*:[^/@ ]*@)|(requirepass|masterauth|primaryauth|sentinel auth-pass) +\"?[^\" ])" "$file" ;;
+    *) grep -qE "^((archive|restore)_command.*(SECRET|PASSWORD|TOKEN)[A-Z_]*=[^\$ ]|primary_conninfo.*(password *=|://[^/@ ]*:[^/@ ]*@)|(requirepass|masterauth|primaryauth|sentinel auth-pass) +\"?[^\" ])" "$file" ;;
   esac 2>/dev/null && printf '%s\n' "${file#./}"
 done
 exit 0

@@ -3,7 +3,7 @@ import type { KubeObject } from '../../../schema/object.ts';
 import type { Context } from '../../base/context.ts';
 import { listed } from '../../base/text.ts';
 import { workloadOf } from '../../workload/database.ts';
-import { changedUsers, type Logins, onlyIn, readLogins, usersOf } from '../../workload/logins.ts';
+import { changedUsers, type Logins, onlyIn, readLogins, reportLostSafeguards, usersOf } from '../../workload/logins.ts';
 import { liveVersionOf, typed } from '../../workload/objects.ts';
 import { usersWithSecrets } from '../../workload/passwords.ts';
 import type { VolumeSet } from './volume-set.ts';
@@ -24,6 +24,7 @@ export async function reportOldLogins(context: Context, namespace: string, manif
   const workload = await liveWorkload(context, namespace, manifest);
   const after = workload && (await readLogins(context, workload));
   if (!workload || !after) return;
+  reportLostSafeguards(context, before, after);
   const withSecrets = await usersWithSecrets(context, workload);
   const changed = new Set([...changedUsers(before, after), ...usersOf(onlyIn(after, before))]);
   const users = [...changed].filter((user) => !withSecrets.includes(user));

@@ -11,7 +11,7 @@ import { clusterAccess } from '../../workload/cluster-access.ts';
 import { workloadOf } from '../../workload/database.ts';
 import { liveVersionOf, nameOf, typed } from '../../workload/objects.ts';
 import { podsIn } from '../../workload/pods/claims.ts';
-import { surveyOf } from '../../workload/survey.ts';
+import { isUnlogged, surveyOf } from '../../workload/survey.ts';
 import { memberOf } from '../../workload/transfer/member.ts';
 import { offClaims } from '../../workload/volumes.ts';
 import { runningPods } from '../../workload/workload.ts';
@@ -46,8 +46,7 @@ async function whyNotOnClaims(
     : [];
   const places = survey?.data.length ? survey.data : reported;
   if (command && places.length === 0) return `${name} did not report where it keeps its data`;
-  // Data that the backup can save and load, such as an unlogged table, also survives a clean stop.
-  const inMemory = backupMethodOf(profile)?.volatile === undefined ? (survey?.volatile ?? []) : [];
+  const inMemory = survey?.volatile.filter((each) => !isUnlogged(each)) ?? [];
   if (inMemory.length > 0) return `${name} keeps ${listed(inMemory)} only in memory`;
   const outside = offClaims(pod.spec.volumes, places);
   return outside && `${name} keeps data in ${outside.path}, which is not on a claim`;

@@ -24,4 +24,5 @@ export const CASSANDRA: Database = {
   peerPorts: [7000],
   slowClients: /^(nodetool|cqlsh)$/,
   profile: cassandra,
+  hasFixedPasswords: true,
 };

@@ -25,4 +25,5 @@ export const ETCD: Database = {
   variants: [etcdSecure],
   failover: { stepsDown: true },
   tls: { port: 2379 },
+  hasFixedPasswords: true,
 };

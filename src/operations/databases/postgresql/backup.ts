@@ -1,6 +1,6 @@
 import { REPLICATION_ROLE } from '../account-driver.ts';
 import type { BackupProfile } from '../backup-profile.ts';
-import { assign, ROWS, shell, WATCHDOG } from '../shell/script.ts';
+import { assign, ROWS, shell } from '../shell/script.ts';
 import adoptPassword from './adopt-password.sh?raw' with { type: 'text' };
 import amcheck from './amcheck.sh?raw' with { type: 'text' };
 import amcheckSql from './amcheck.sql?raw' with { type: 'text' };
@@ -16,7 +16,6 @@ import { CONVENTIONS } from './images.ts';
 import keepWalSql from './keep-wal.sql?raw' with { type: 'text' };
 import limitWal from './limit-wal.sh?raw' with { type: 'text' };
 import load from './load.sh?raw' with { type: 'text' };
-import loadUnlogged from './load-unlogged.sh?raw' with { type: 'text' };
 import loadWal from './load-wal.sh?raw' with { type: 'text' };
 import { LOGIN } from './login.ts';
 import markSql from './mark.sql?raw' with { type: 'text' };
@@ -30,8 +29,6 @@ import repmgr from './repmgr.sh?raw' with { type: 'text' };
 import repmgrSql from './repmgr.sql?raw' with { type: 'text' };
 import save from './save.sh?raw' with { type: 'text' };
 import saveSql from './save.sql?raw' with { type: 'text' };
-import saveUnlogged from './save-unlogged.sh?raw' with { type: 'text' };
-import saveUnloggedSql from './save-unlogged.sql?raw' with { type: 'text' };
 import saveWal from './save-wal.sh?raw' with { type: 'text' };
 import schemasSql from './schemas.sql?raw' with { type: 'text' };
 import singleUser from './single-user.sh?raw' with { type: 'text' };
@@ -119,10 +116,6 @@ export const postgresqlBackup: BackupProfile = {
     survey,
   ]),
   save: inServer([inBackupMode(saveSql), COPY, save]),
-  volatile: {
-    save: inServer([WATCHDOG, assign('TABLE_SQL', saveUnloggedSql), saveUnlogged]),
-    load: shell([KEEP_INPUT, ROWS, ...LOGIN, source, loadUnlogged]),
-  },
   files: {
     hold: shell([KEEP_INPUT, ROWS, ...LOGIN, source, inBackupMode(holdSql), 'keeping_wal']),
     rest: inServer([COPY, 'sh -c "$PERDURE_COPY" sh rest "$1"'], '{state}'),

@@ -7,3 +7,4 @@ select 'account', encode(convert_to(rolname, getdatabaseencoding()), 'hex'), '00
   (select string_agg(encode(convert_to(pg_get_userbyid(roleid), getdatabaseencoding()), 'hex'), ',') from pg_auth_members where member = a.oid)
 from pg_authid a where rolname !~ '^pg_';
 select 'rules', encode(pg_read_binary_file('pg_hba.conf'), 'hex') where current_setting('hba_file') = current_setting('data_directory') || '/pg_hba.conf';
+select 'safeguard', 'ssl = on' where current_setting('ssl') = 'on';

@@ -26,4 +26,5 @@ export const RABBITMQ: Database = {
   quorumProbes: /cluster_status|node-is-quorum-critical/,
   slowClients: /^(rabbitmq-diagnostics|rabbitmqctl)$/,
   profile: rabbitmq,
+  hasFixedPasswords: true,
 };

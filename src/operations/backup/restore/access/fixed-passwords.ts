@@ -4,6 +4,7 @@ import type { Context } from '../../../base/context.ts';
 import { unlessForbidden } from '../../../base/reads.ts';
 import { listed } from '../../../base/text.ts';
 import { refuseUnlessAccepted } from '../../../custody/risks.ts';
+import { DATABASES } from '../../../databases/index.ts';
 import { containerFor } from '../../../members/index.ts';
 import { mayHaveChangedSince } from '../../../workload/passwords.ts';
 import { hasValues } from '../../secret-outlines.ts';
@@ -11,7 +12,6 @@ import type { StoredBackup } from '../../stored.ts';
 import type { Target } from '../target.ts';
 import { sourcesIn, textIn } from './accounts.ts';
 
-const PROFILES = ['etcd', 'rabbitmq', 'cassandra'];
 /** A variable or a file. The passwords of key stores are read at each start. */
 const PASSWORD = /(?<!STORE[_-]?|KEY[_-])(PASSWORD|PASS)$/i;
 
@@ -23,7 +23,8 @@ export async function checkFixedPasswords(
   { namespace, set, profile, test, keptSecrets, objects }: Restored,
   { backup, manifests }: Pick<StoredBackup, 'backup' | 'manifests'>,
 ): Promise<void> {
-  const container = profile && PROFILES.includes(profile.name) && !test ? containerFor(set, profile) : undefined;
+  const areFixed = DATABASES.some((each) => each.hasFixedPasswords && each.profile?.name === profile?.name);
+  const container = profile && areFixed && !test ? containerFor(set, profile) : undefined;
   if (container === undefined) return;
   const sources = sourcesIn(objects);
   const saved = sourcesIn(manifests.filter(hasValues));

@@ -4,7 +4,14 @@ import { failedTo } from '../../../base/context.ts';
 import { listed } from '../../../base/text.ts';
 import { backupMethodOf } from '../../../databases/backup-methods.ts';
 import { type Workload, workloadOf } from '../../../workload/database.ts';
-import { changedUsers, type Logins, onlyIn, readLogins, usersOf } from '../../../workload/logins.ts';
+import {
+  changedUsers,
+  type Logins,
+  onlyIn,
+  readLogins,
+  reportLostSafeguards,
+  usersOf,
+} from '../../../workload/logins.ts';
 import type { Member, Values } from '../../../workload/transfer/member.ts';
 import { currentOf } from '../in-place.ts';
 import type { Run } from '../run.ts';
@@ -68,9 +75,11 @@ export async function confirmLogins(run: Run, workload: Workload, hasSecret: (us
   };
   if (present === undefined)
     return report(usersOf(restored.accounts), 'the replaced database could not be asked for its accounts');
+  reportLostSafeguards(context, present, restored);
   const dropped = descendsFromBackup(run, present) ? onlyIn(restored, present) : [];
   const differing = [...changedUsers(present, restored), ...usersOf([...onlyIn(present, restored), ...dropped])];
   report([...new Set(differing)], 'some accounts differ from those of the replaced database');
   const locked = new Set(dropped.flatMap(({ user, logsIn }) => (logsIn ? [] : user)));
-  if (locked.size > 0) context.note(`the replaced database had dropped ${listed([...locked], 8)}, which cannot log in`);
+  if (locked.size > 0)
+    context.note(`the replaced database had dropped ${listed([...locked], 8)}, whose login stays off`);
 }

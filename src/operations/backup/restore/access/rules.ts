@@ -54,7 +54,7 @@ export const withPresentRules = (
     }),
   );
 
-/** The rules in a pod template's commands and variables. An option's value may be the next argument. */
+/** The rules in a pod template's commands and variables, without its passwords. An option's value may be the next argument. */
 function rulesOfTemplate({ spec }: StatefulSet): string {
   const { initContainers = [], containers } = spec.template.spec;
   return rulesIn(
@@ -62,6 +62,7 @@ function rulesOfTemplate({ spec }: StatefulSet): string {
       ...[...command, ...args].join(' ').split(/\n| (?=-)/),
       ...env.flatMap(({ name, value }) => (value === undefined ? [] : `${name}=${value}`.split('\n'))),
     ]),
+    (line) => isRule(line) && !line.startsWith('--requirepass'),
   );
 }
 

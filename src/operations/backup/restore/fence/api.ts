@@ -1,5 +1,5 @@
 // Finds where the API server is, so that a copy's policy can allow it and nothing else on its ports.
-import { BlockList, isIPv6 } from 'node:net';
+import { cidrContains, parseCidr, parseIp } from '../../../../base/ip.ts';
 import { ENDPOINTS, SERVICES } from '../../../../client/resources.ts';
 import type { KubeObject } from '../../../../schema/object.ts';
 import type { Context } from '../../../base/context.ts';
@@ -30,12 +30,10 @@ export async function findApiServer({ client }: Context): Promise<ApiServer | un
   };
 }
 
-export const blockOf = (address: string) => ({ ipBlock: { cidr: `${address}/${isIPv6(address) ? 128 : 32}` } });
+export const blockOf = (address: string) => ({ ipBlock: { cidr: `${address}/${address.includes(':') ? 128 : 32}` } });
 
 export function isIn(cidr: string, address: string): boolean {
-  const [network = '', bits] = cidr.split('/');
-  const familyOf = (each: string) => (isIPv6(each) ? 'ipv6' : 'ipv4');
-  const range = new BlockList();
-  range.addSubnet(network, Number(bits), familyOf(network));
-  return range.check(address, familyOf(address));
+  const range = parseCidr(cidr);
+  const ip = parseIp(address);
+  return range !== null && ip !== null && cidrContains(range, ip);
 }

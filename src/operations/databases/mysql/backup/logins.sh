@@ -5,7 +5,8 @@ clients="user NOT IN ('healthcheck', 'perdure_restore', 'mariadb.sys', 'mysql.sy
 case $version in
   *MariaDB*)
     accounts=mysql.global_priv clients="$clients AND priv NOT RLIKE '\"is_role\": *true'" fields=''
-    for field in plugin authentication_string auth_or account_locked password_last_changed password_lifetime; do
+    for field in plugin authentication_string auth_or account_locked password_last_changed password_lifetime \
+      ssl_type ssl_cipher x509_issuer x509_subject max_user_connections; do
       fields="${fields:+$fields, }'$field', JSON_EXTRACT(priv, '\$.$field')"
     done
     login="JSON_COMPACT(JSON_OBJECT($fields))" logs_in="priv NOT RLIKE '\"account_locked\": *true'"
@@ -15,10 +16,13 @@ case $version in
   *)
     accounts=mysql.user logs_in="account_locked = 'N'" lock="account_locked = 'Y'"
     login="JSON_OBJECT('plugin', plugin, 'hash', HEX(authentication_string), 'locked', account_locked, 'expired', password_expired,
+      'tls', CONCAT(ssl_type), 'cipher', HEX(ssl_cipher), 'issuer', HEX(x509_issuer), 'subject', HEX(x509_subject), 'sessions', max_user_connections,
       'changed', UNIX_TIMESTAMP(password_last_changed), 'attributes', JSON_OBJECT('additional_password', user_attributes->'\$.additional_password'))"
     field() { printf "NULLIF(JSON_UNQUOTE(JSON_EXTRACT(@login, '\$.%s')), 'null')" "$1"; }
     set_login="plugin = $(field plugin), authentication_string = UNHEX($(field hash)), account_locked = $(field locked),
       password_expired = $(field expired), password_last_changed = FROM_UNIXTIME(CAST($(field changed) AS UNSIGNED)),
+      ssl_type = $(field tls), ssl_cipher = UNHEX($(field cipher)), x509_issuer = UNHEX($(field issuer)),
+      x509_subject = UNHEX($(field subject)), max_user_connections = $(field sessions),
       user_attributes = NULLIF(JSON_MERGE_PATCH(IFNULL(user_attributes, '{}'), $(field attributes)), JSON_OBJECT())"
     ;;
 esac
