@@ -121,7 +121,7 @@ describe.skipIf(!canRun || !hasPostgres).concurrent('a restore in place', { time
     await shop.kube.ok(['rollout', 'status', 'sts/db']);
     await shop.save();
     await sh('db-1', 'psql -h 127.0.0.1 -U postgres -c "select pg_promote()"');
-    const { safetyCopy } = await shop.restore();
+    const { safetyCopy } = await shop.restore(['--accept=stored-passwords']);
     await expect(shop.run(['restore', safetyCopy, '--in-place'])).rejects.toThrow('each report being the leader');
     await shop.run(['restore', safetyCopy, '--in-place', '--no-verify']);
     await expect(shop.run(['rebuild', 'pod/db-1', '--dry-run', '--accept-risks'])).rejects.toThrow(

@@ -199,6 +199,7 @@ describe.skipIf(kubectl === undefined || !hasPostgres || redis === null)('the ch
     await cluster.kube.ok(['exec', '-i', 'small-0', '--', 'redis-cli'], { input });
     const { path } = await backUp(cluster.kube, 'sts/small', join(home, 'small'));
     await expect(test(path)).rejects.toThrow(/check contents failed: .*expected at least 3000/);
+    await expect(restore(cluster.kube, path, '--in-place')).rejects.toThrow(/would not survive.*maxmemory 2mb/);
   });
 
   it("runs the user's queries", async () => {

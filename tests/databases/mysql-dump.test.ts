@@ -28,9 +28,10 @@ describe.skipIf(subject.programs().includes(null))(`a dump of ${flavor}`, () => 
   });
 
   it('lists what it cannot carry', () => {
-    source.ask(`USE s; CREATE VIEW sys.mine AS SELECT 1; CREATE TABLE heap (n INT) ENGINE = MEMORY;
+    source.ask(`USE s; CREATE VIEW sys.mine AS SELECT 1; CREATE TABLE heap ENGINE = MEMORY SELECT 1 n;
       CREATE TABLE t (b BLOB, j JSON); INSERT INTO t (b) VALUES ('x'); UPDATE t SET j = JSON_ARRAY(b)`);
-    const listed = source.survey().flatMap(([kind, name]) => (kind === 'missing' || kind === 'altered' ? name : []));
+    const kinds = ['volatile', 'missing', 'altered'];
+    const listed = kinds.flatMap((wanted) => source.survey().flatMap(([kind, name]) => (kind === wanted ? name : [])));
     expect(listed).toEqual([
       'the rows of table s.heap',
       'view sys.mine',

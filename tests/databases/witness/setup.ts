@@ -48,6 +48,8 @@ export abstract class Setup {
   }
 
   secret(name: string, stringData: object): void {
+    // Only an encrypted backup has the value.
+    this.encrypted = true;
     this.objects.push({ apiVersion: 'v1', kind: 'Secret', metadata: { name }, stringData });
   }
 

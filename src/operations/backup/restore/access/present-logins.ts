@@ -61,7 +61,9 @@ export async function confirmLogins(run: Run, workload: Workload, hasSecret: (us
   const { context, target, found, journal } = run;
   const present = found.logins;
   const areInData = backupMethodOf(target.profile)?.logins?.write !== undefined;
-  const isUnknown = present === undefined && areInData && target.replacesSource && !journal.state.hasPresentLogins;
+  const { hasPresentLogins, safetyCopy, replaced } = journal.state;
+  const isReturn = run.stored.address === (safetyCopy ?? replaced?.databaseCopy);
+  const isUnknown = present === undefined && areInData && target.replacesSource && !hasPresentLogins && !isReturn;
   if (present === undefined && !isUnknown) return;
   const restored = await readLogins(context, workload);
   if (restored === undefined) {
