@@ -108,14 +108,6 @@ async function expectOtherWays(subject: Subject, kube: Kube, path: string, kept:
   ];
   expect((await harmed(perdure(...use))).warnings.join()).toContain('an earlier login of rotated.');
 
-  await ask(kube, "alter role rotated password 'in the copy'");
-  const store = mkdtempSync(join(tmpdir(), 'perdure-volumes-'));
-  const copy = await backUp(kube, 'sts/postgres', store, '--volumes=only', '--accept=stored-passwords');
-  await ask(kube, "alter role rotated password 'new'");
-  const ofCopy = await harmed(restore(kube, copy.path, '--in-place')).finally(() => rmSync(store, { recursive: true }));
-  expect(ofCopy.warnings.join()).toMatch(/accounts differ.* login of rotated(,|$)/);
-  await ask(kube, "alter role rotated password 'new'");
-
   const rules = (line: string) => kube.ok(['exec', 'postgres-0', '--', 'sh', '-c', `${line} "$PGDATA/pg_hba.conf"`]);
   await rules("echo 'host all intruder all reject' >>");
   await restore(kube, path, '--in-place', '--overwrite', '--accept=stored-passwords');
@@ -139,6 +131,12 @@ async function expectOtherWays(subject: Subject, kube: Kube, path: string, kept:
 
   await restore(kube, path, '--in-place', '--old-secrets');
   expect(await logsIn(kube, 'rotated', 'old')).toBe(true);
+
+  const copy = await backUp(kube, 'sts/postgres', join(path, '../files'), '--volumes=only', '--accept=stored-passwords');
+  await ask(kube, "alter role rotated password 'new'");
+  await expect(restore(kube, copy.path, '--in-place')).rejects.toThrow('--accept other-data');
+  const ofFiles = await harmed(restore(kube, copy.path, '--in-place', '--accept=other-data'));
+  expect(ofFiles.warnings.join()).toMatch(/accounts differ.* login of rotated(,|$)/);
 }
 
 it.for(SUBJECTS)('restores the data of a $name, and not its old passwords', async (subject, {

@@ -367,8 +367,9 @@ export async function targetOf(
     .filter((object) => choices.member === undefined || !isLeaderRecord({ set, profile }, object));
   const elects = commands === undefined && profile !== undefined && !profile.votes && (set.spec.replicas ?? 1) > 1;
   const lacksLeader = elects && !test && !others.some((object) => isLeaderRecord({ set, profile }, object));
-  if (lacksLeader && needsApi(profile)) refuseUnlessAccepted(context, 'other-data', ANY_MAY_LEAD);
-  else if (lacksLeader) context.warn('next-step', `${ANY_MAY_LEAD}: check the data before clients connect`);
+  // Running members are copied at different moments, so a follower's files may be ahead of its leader's.
+  const mayDiverge = backup.status.consistency !== 'application-consistent';
+  if (lacksLeader && (mayDiverge || needsApi(profile))) refuseUnlessAccepted(context, 'other-data', ANY_MAY_LEAD);
   // A single NetworkPolicy confines all workloads of a restore test, so it must stay until all of them are gone. It is
   // therefore created only with the first workload, which is cleaned up last.
   const confining = isolationPolicies(set, profile).filter(

@@ -41,7 +41,7 @@ async function consistency(pods, during, more = {}) {
   const { volumes } = await saveVolumes(
     { context: contextOf({ client, clock }), movers, cleanUp() {} },
     { set, groups, options: { preHook: ['true'] }, exclusive: new Map(), snapshotClasses: new Map(), ...more },
-    { store: {}, write: async () => during(cluster) },
+    { store: {}, isEncrypted: true, write: async () => during(cluster) },
   );
   return volumes[0].consistency;
 }
