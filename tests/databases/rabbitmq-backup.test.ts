@@ -130,7 +130,7 @@ describe.skipIf(!kubectl || !image)('the backup of RabbitMQ', () => {
     stopped = (await rig.backUp()).path;
     await source.scale(2);
     await soon(() => source.changing()).toEqual([]);
-    const { retention } = await rig.backUp(rig.store(), '--keep=1');
+    const { retention } = await rig.backUp(rig.store(), '--keep=1', '--accept=partial-backup');
     expect([existsSync(stopped), retention.backups[0].change.reason]).toEqual([true, 'SmallerScope']);
 
     const moved = restore(rig.in('moved').kube, stopped, '--source-is-gone', '--dry-run');
