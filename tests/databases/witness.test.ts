@@ -96,7 +96,6 @@ describe.skipIf(!kubectl || !images.every(canBuild))(`an independent witness, se
       const source = new Kube(kubectl, perdure.kubeconfig, `shop-${index}`);
       const target = setup.moved ? new Kube(kubectl, perdure.kubeconfig, `copy-${index}`) : source;
       const store = join(stores, source.namespace);
-      const key = setup.encrypted ? ['--key-file', KEY_FILE] : [];
       const history = setup.history(`${seed} ${name}`);
       let session: Session;
       onTestFinished(async () => {
@@ -106,6 +105,7 @@ describe.skipIf(!kubectl || !images.every(canBuild))(`an independent witness, se
       });
 
       const input = manifestOf(harshNamespace(source.namespace, setup.manifests(), EXCUSES));
+      const key = setup.encrypted ? ['--key-file', KEY_FILE] : [];
       await source.ok(['create', '-f', '-'], { input });
       session = await connect(source, history);
       const manifests = await strings(source);

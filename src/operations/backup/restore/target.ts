@@ -368,7 +368,7 @@ export async function targetOf(
   const elects = commands === undefined && profile !== undefined && !profile.votes && (set.spec.replicas ?? 1) > 1;
   const lacksLeader = elects && !test && !others.some((object) => isLeaderRecord({ set, profile }, object));
   // Running members are copied at different moments, so a follower's files may be ahead of its leader's.
-  const mayDiverge = backup.status.consistency !== 'application-consistent';
+  const mayDiverge = (status.volumes ?? []).some(({ copiedFrom }) => copiedFrom !== 'unused-volume');
   if (lacksLeader && (mayDiverge || needsApi(profile))) refuseUnlessAccepted(context, 'other-data', ANY_MAY_LEAD);
   // A single NetworkPolicy confines all workloads of a restore test, so it must stay until all of them are gone. It is
   // therefore created only with the first workload, which is cleaned up last.
