@@ -123,7 +123,8 @@ describe.skipIf(!canRun || !hasPostgres).concurrent('a restore in place', { time
     await sh('db-1', 'psql -h 127.0.0.1 -U postgres -c "select pg_promote()"');
     const { safetyCopy } = await shop.restore(['--accept=stored-passwords']);
     await expect(shop.run(['restore', safetyCopy, '--in-place'])).rejects.toThrow('each report being the leader');
-    await shop.run(['restore', safetyCopy, '--in-place', '--no-verify']);
+    // With two leaders, it cannot compare the accounts.
+    await expect(shop.run(['restore', safetyCopy, '--in-place', '--no-verify'])).rejects.toMatchObject({ code: 2 });
     await expect(shop.run(['rebuild', 'pod/db-1', '--dry-run', '--accept-risks'])).rejects.toThrow(
       'make it a replica again',
     );
