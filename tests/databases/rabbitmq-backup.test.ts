@@ -87,7 +87,9 @@ describe.skipIf(!kubectl || !image)('the backup of RabbitMQ', () => {
 
   it('is not restored in place, and is no way back from an upgrade', async () => {
     const { kube } = rig.source;
-    await expect(restore(kube, online, '--in-place')).rejects.toThrow('would discard all messages');
+    await expect(restore(kube, online, '--in-place', '--accept=locked-accounts')).rejects.toThrow(
+      'would discard all messages',
+    );
     const plan = await perdure(
       'upgrade',
       'sts/rabbitmq',

@@ -147,7 +147,7 @@ export function describeBackup(trial: BackupTrial): void {
       step('is restored in place', async () => {
         const backup = (await trial.otherBackup?.(source)) ?? path;
         await call('write', MARK + 2, 'source');
-        await restore(source.kube, backup, '--in-place', '--no-safety-copy');
+        await restore(source.kube, backup, '--in-place', '--no-safety-copy', '--accept=locked-accounts');
         await source.holds(acknowledged);
         expect(await call('readAll', 'source')).not.toContain(MARK + 2);
       });

@@ -9,11 +9,11 @@ const secret = (password: string, time = '') => ({
   data: { password: btoa(password) },
 });
 
-function check(name: string, variable: string, present: object, manifests: object[]) {
+function check(name: string, variable: string, present: object, manifests: object[], inPlace = false) {
   const env = [{ name: variable, valueFrom: { secretKeyRef: { name: 'db', key: 'password' } } }];
   const set = { metadata: {}, spec: { template: { spec: { containers: [{ name, image: name, env }] } } } };
   const profile = PROFILES.find((each) => each.name === name);
-  const target = { namespace: 'shop', set, profile, keptSecrets: ['db'], objects: [present] };
+  const target = { namespace: 'shop', set, profile, keptSecrets: ['db'], objects: [present], inPlace };
   const backup = { metadata: { namespace: 'shop' }, status: { holdsUntil: TAKEN } };
   return checkFixedPasswords(
     { client: { get: async () => present } } as never,
@@ -31,4 +31,10 @@ it.each([
   await expect(check(name, variable, secret('new', '2026-01-03T00:00:00Z'), [])).rejects.toThrow('may have changed');
   await check(name, variable, secret('old'), [secret('old')]);
   await check(name, variable, secret('old', '2026-01-01T00:00:00Z'), []);
+});
+
+it('refuses a restore in place even if the Secret is unchanged, because other accounts may have changed', async () => {
+  await expect(check('etcd', 'ETCD_ROOT_PASSWORD', secret('old'), [secret('old')], true)).rejects.toThrow(
+    'valid again',
+  );
 });

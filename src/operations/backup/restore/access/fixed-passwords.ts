@@ -15,12 +15,15 @@ import { sourcesIn, textIn } from './accounts.ts';
 /** A variable or a file. The passwords of key stores are read at each start. */
 const PASSWORD = /(?<!STORE[_-]?|KEY[_-])(PASSWORD|PASS)$/i;
 
-type Restored = Pick<Target, 'namespace' | 'set' | 'profile' | 'test' | 'keptSecrets' | 'objects'>;
+type Restored = Pick<
+  Target,
+  'namespace' | 'set' | 'profile' | 'test' | 'keptSecrets' | 'objects' | 'inPlace' | 'oldSecrets'
+>;
 
 /** @throws OperationError if a Secret has, or may have, another password than the data that is restored */
 export async function checkFixedPasswords(
   context: Context,
-  { namespace, set, profile, test, keptSecrets, objects }: Restored,
+  { namespace, set, profile, test, keptSecrets, objects, inPlace, oldSecrets }: Restored,
   { backup, manifests }: Pick<StoredBackup, 'backup' | 'manifests'>,
 ): Promise<void> {
   const areFixed = DATABASES.some((each) => each.hasFixedPasswords && each.profile?.name === profile?.name);
@@ -34,8 +37,10 @@ export async function checkFixedPasswords(
     (namespace !== from && keptSecrets.includes(name)) ||
     ((await mayHaveChangedSince(context, from, name, backup.status.holdsUntil).catch(unlessForbidden)) ?? true);
   const changed = new Set<string>();
+  let hasAccounts = false;
   for (const [name, { secret }] of valuesIn(container, set.spec.template.spec, sources)) {
     if (secret === undefined || !PASSWORD.test(name)) continue;
+    hasAccounts = true;
     const earlier = textIn(saved, secret);
     const mayDiffer = earlier === undefined ? await isUnproved(secret.name) : earlier !== textIn(sources, secret);
     if (mayDiffer) changed.add(keyText(secret));
@@ -45,5 +50,11 @@ export async function checkFixedPasswords(
       context,
       'locked-accounts',
       `${listed([...changed])} may have changed since the backup, and the restored ${profile!.name} accepts only the passwords of that time until you change them`,
+    );
+  else if (inPlace && hasAccounts && !oldSecrets)
+    refuseUnlessAccepted(
+      context,
+      'locked-accounts',
+      `the restored ${profile!.name} has the accounts of the backup, so any password that was changed or revoked since would be valid again`,
     );
 }
