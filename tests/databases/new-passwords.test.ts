@@ -132,7 +132,13 @@ async function expectOtherWays(subject: Subject, kube: Kube, path: string, kept:
   await restore(kube, path, '--in-place', '--old-secrets');
   expect(await logsIn(kube, 'rotated', 'old')).toBe(true);
 
-  const copy = await backUp(kube, 'sts/postgres', join(path, '../files'), '--volumes=only', '--accept=stored-passwords');
+  const copy = await backUp(
+    kube,
+    'sts/postgres',
+    join(path, '../files'),
+    '--volumes=only',
+    '--accept=stored-passwords',
+  );
   await ask(kube, "alter role rotated password 'new'");
   await expect(restore(kube, copy.path, '--in-place')).rejects.toThrow('--accept other-data');
   const ofFiles = await harmed(restore(kube, copy.path, '--in-place', '--accept=other-data'));
