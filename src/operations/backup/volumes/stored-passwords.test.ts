@@ -12,6 +12,8 @@ it.each([
   ['master.info', '33\nbinlog.000001\n4\ndb-0\nroot\n\n3306\n', false],
   ['postgresql.auto.conf', "primary_conninfo = 'user=copy password=secret host=db-0'\n", true],
   ['postgresql.auto.conf', "primary_conninfo = 'user=copy passfile=/run/pgpass'\npassword_encryption = md5\n", false],
+  ['postgresql.auto.conf', "archive_command = 'AWS_SECRET_ACCESS_KEY=secret upload %p'\n", true],
+  ['postgresql.auto.conf', "archive_command = 'AWS_SECRET_ACCESS_KEY=$KEY upload %p'\n", false],
   ['.pgpass', '*:5432:*:copy:secret\n', true],
   ['sentinel.conf', 'sentinel auth-pass main secret\n', true],
   ['redis.conf', '# requirepass foobared\nrequirepass ""\n', false],
