@@ -16,7 +16,9 @@ export function ownAccess(client: Client, clock: Clock): DeniedAmong {
   const isAllowed = async (namespace: string): Promise<boolean> => {
     if (allowedUntil.has(namespace)) return true;
     const { status } = await client.create<KubeObject>(OWN_REVIEWS, {
-      ...{ apiVersion: 'authorization.k8s.io/v1', kind: 'SelfSubjectAccessReview', metadata: {} },
+      apiVersion: 'authorization.k8s.io/v1',
+      kind: 'SelfSubjectAccessReview',
+      metadata: {},
       spec: { resourceAttributes: { verb: 'patch', group: 'apps', resource: 'statefulsets', namespace } },
     });
     if (status?.allowed === true) allowedUntil.set(namespace, clock.now() + ALLOWED_FOR_MS);

@@ -99,7 +99,9 @@ function keepFailClosed(
   const deniedAmong = ownAccess(client, clock);
   const statefulSets = informers.informer(STATEFUL_SETS);
   const stop = resync({
-    ...{ clock, informers: [configurations, ...users], everyMs: RESYNC_MS },
+    clock,
+    informers: [configurations, ...users],
+    everyMs: RESYNC_MS,
     onError: (error) => onError('webhook', error),
     async pass() {
       const missing = await missingConfigurations(client);

@@ -6,7 +6,8 @@ const object = (kind: string, name: string, more = '') =>
   `---\n# Source: chart/templates/all.yaml\nkind:   ${kind}\nmetadata:\n  name: ${name}\n${more}`;
 
 it.each(['', '  annotations:\n', '  annotations: {a: b}\n'])('marks only the one Service, with %j', (annotations) => {
-  const [before, after] = [object('StatefulSet', 'db'), object('Service', 'other')];
+  const before = object('StatefulSet', 'db');
+  const after = object('Service', 'other');
   const kept = withKeptService(before + object('Service', 'db', annotations) + after, 'db');
   expect([kept.startsWith(before), kept.endsWith(after)]).toEqual([true, true]);
   expect(parseAllDocuments(kept)[1].toJS().metadata.annotations).toEqual({

@@ -23,7 +23,9 @@ function backupsOfSet(set: StatefulSet, { cache, flags: { reach = '' } }: ViewCo
   const key = schedules.some(({ spec }) => spec.encryptionKey) ? ' --key-file KEY_FILE' : '';
   const test = isUsable ? `perdure restore ${shellQuote(path)} --test${key}${reach}` : undefined;
   return {
-    ...{ namespace, name, summary: summaryOf(set, cache) },
+    namespace,
+    name,
+    summary: summaryOf(set, cache),
     backups: backups.slice(0, MAX_RECORDS),
     restores: restoresOf(set, cache, quote).slice(0, MAX_RECORDS),
     schedules: schedules.map(({ metadata, spec, status }) => ({

@@ -21,7 +21,9 @@ const asWorkload = ({ metadata: { namespace, name }, spec }: Pod): StatefulSet =
 /** False for a pooler, and for a client that has the database's image. */
 function runsServerLike(set: StatefulSet, pod: Pod): boolean {
   const workload = asWorkload(pod);
-  const [ours, its, container] = [engineOf(set), engineOf(workload), containerFor(workload, undefined)];
+  const ours = engineOf(set);
+  const its = engineOf(workload);
+  const container = containerFor(workload, undefined);
   if (ours === undefined || its === undefined || container === undefined) return false;
   return protocolOf(ours) === protocolOf(its) && storesData(workload, container);
 }

@@ -70,7 +70,8 @@ export const secretsNeeded = ({ set, profile }: Restored): readonly string[] => 
 ];
 
 function stateOf(situation: Situation, name: string) {
-  const [saved, live] = [situation.saved, situation.present].map((all) => all.find((each) => nameOf(each) === name));
+  const saved = situation.saved.find((each) => nameOf(each) === name);
+  const live = situation.present.find((each) => nameOf(each) === name);
   const named = namedKeys(situation, name);
   const savedData: Readonly<Record<string, string>> = saved?.data ?? {};
   // An existing Secret gets only those of the backup's keys that the backup's pod template cannot start without.
@@ -125,7 +126,8 @@ export function provide(situation: Situation): Provision {
       (!isKnown && own.some(({ secret }) => secret.key === key)) ||
       (!isKnown && isWhole && (!exists || isMentioned(situation, key)));
     const open = lacking.filter((key) => !(key in made));
-    const [needed, others] = [open.filter(isRequired), open.filter((key) => !isRequired(key))];
+    const needed = open.filter(isRequired);
+    const others = open.filter((key) => !isRequired(key));
     if (needed.length > 0 || (isWhole && !exists)) required.push({ name, keys: needed });
     if (others.length > 0 && (!isKnown || own.length > 0)) leftOut.push({ name, keys: others });
     const base = object ?? { apiVersion: 'v1', kind: 'Secret', metadata: { name } };

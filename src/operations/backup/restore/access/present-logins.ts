@@ -30,7 +30,8 @@ export async function notePresentLogins(run: Run): Promise<void> {
   const current = comparesLogins(run) ? await currentOf(context, target) : null;
   if (current === null) return;
   const workload = await workloadOf(context, current);
-  const [present, saved] = [workload, target].map(({ profile }) => backupMethodOf(profile)?.logins?.read.join());
+  const present = backupMethodOf(workload.profile)?.logins?.read.join();
+  const saved = backupMethodOf(target.profile)?.logins?.read.join();
   const isSameKind = present === saved;
   if (isSameKind) found.logins = (await readLogins(context, workload)) ?? found.logins;
 }

@@ -3,7 +3,9 @@ import { count } from './restore.ts';
 
 it('fails a test on a corrupt SSTable, and leaves a real restore unverified', async () => {
   const access = {
-    ...{ members: ['db-0'], index: { nodes: [{ tables: ['shop.orders'] }] }, harm: vi.fn() },
+    members: ['db-0'],
+    index: { nodes: [{ tables: ['shop.orders'] }] },
+    harm: vi.fn(),
     text: async (_, command) =>
       command.includes('verify')
         ? Promise.reject(new Error('Corrupted SSTable'))

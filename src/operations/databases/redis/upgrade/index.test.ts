@@ -10,6 +10,7 @@ it.each([
   ['redis', '8.4.0', '7.4.2', true],
   ['redis', '8.4.0', '8.6.0', true],
 ])('%s %s has files that %s can read: %s', (name, from, to, isReadable) => {
-  const [old, next] = [from, to].map((version) => ({ image: `${name}:${version}`, version }));
+  const old = { image: `${name}:${from}`, version: from };
+  const next = { image: `${name}:${to}`, version: to };
   expect(redisVersions.upgrade.whyUnreadable(old, next) === undefined).toBe(isReadable);
 });
