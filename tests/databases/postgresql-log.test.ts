@@ -84,8 +84,8 @@ describe.skipIf(kubectl === undefined || !hasPostgres)("PostgreSQL's log", () =>
   it('is verified only where the source was measured, and a difference does not count against the base', async () => {
     const { kube, sql, ship, list, latest } = await install('proof');
     await sql('insert into t values (2)');
-    const description = join((await ship()).path, 'backup.yaml');
-    writeFileSync(description, readFileSync(description, 'utf8').replace(/checksum: .*/, 'checksum: "1"'));
+    const measurement = join((await ship()).path, 'data.file.measurement');
+    writeFileSync(measurement, readFileSync(measurement, 'utf8').replace(/"checksum":"[^"]*"/, '"checksum":"1"'));
     await expect(restore(kube, latest, '--test')).rejects.toThrow('check log-contents failed: values differ');
     expect(await list()).toMatchObject({
       backups: [{ state: 'Stored' }],

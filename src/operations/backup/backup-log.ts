@@ -24,7 +24,8 @@ import { readText } from './documents.ts';
 import type { Backup } from './format.ts';
 import { hasKeys } from './history/keys.ts';
 import { manifestsOfPiece } from './history/manifests.ts';
-import { beginMeasuring, isSmall, type MeasureOptions } from './history/measure.ts';
+import { beginMeasuring, isSmall, type Measure, type MeasureOptions } from './history/measure.ts';
+import { addMeasurement, withMeasurement } from './history/measurement-file.ts';
 import { checkNotReplaced } from './history/takeovers.ts';
 import { piecesOfLog } from './log-pieces.ts';
 import type { Shipped } from './log-reach.ts';
@@ -36,6 +37,7 @@ import { saveInterruption, savePiece } from './save-piece.ts';
 import { openDestination, openSource, readWorkload, type SourceOptions } from './source.ts';
 import { cloudOf } from './stores/clouds.ts';
 import type { BackupStore } from './stores/store.ts';
+import type { Destination } from './write.ts';
 
 export interface LogOptions extends TransferOptions, SourceOptions, MeasureOptions {}
 
@@ -47,18 +49,50 @@ export interface LogOptions extends TransferOptions, SourceOptions, MeasureOptio
 export async function backupLog(options: LogOptions, given: OperationContext): Promise<BackupResult> {
   const context = accepting(lending(contextOf(given, options)), options);
   const log = `the log of ${options.namespace}/${options.name}`;
-  const shipped = await saveLog(context, options).catch(failedTo(context, `${log} was not saved`));
-  const { store, saved } = shipped;
-  const windows = await checkReach(context, shipped).catch(
-    failedTo(context, `${log} is saved, but cannot be relied on`),
-  );
+  const check: CheckReach = (shipped) =>
+    checkReach(context, shipped).catch(failedTo(context, `${log} is saved, but cannot be relied on`));
+  const piece = await saveLog(context, options).catch(failedTo(context, `${log} was not saved`));
+  const { saved, windows } = await checkAndMeasure(context, options, piece, check);
   return {
-    path: store.address(saved.metadata.name),
+    path: piece.store.address(saved.metadata.name),
     ...saved,
     ...(windows && { windows }),
     ...transfersOf(context),
     warnings: context.warnings,
   };
+}
+
+type Windows = Awaited<ReturnType<typeof checkReach>>;
+type CheckReach = (shipped: Shipped) => Promise<Windows>;
+
+interface SavedPiece extends Shipped {
+  readonly destination: Destination;
+  readonly measure: Measure | undefined;
+}
+
+/** Finishes a run whose piece is stored. Only then is the source measured, so that a stall or a kill costs no log. */
+export async function checkAndMeasure(
+  context: Context,
+  options: LogOptions,
+  piece: SavedPiece,
+  check: CheckReach,
+): Promise<{ readonly saved: Backup; readonly windows: Windows }> {
+  let windows = await check(piece);
+  const measurement = await piece.measure?.();
+  if (measurement === undefined) return { saved: piece.saved, windows };
+  const unmeasured = ({ message }: Error): undefined => {
+    context.signal.throwIfAborted();
+    context.warn('fallback', `the log is saved without its measurement, so a test cannot verify it: ${message}`);
+  };
+  let last: SavedPiece | undefined = piece;
+  if (measurement.marker !== undefined) {
+    // The log must reach the place of the measurement.
+    last = await saveLog(context, { ...options, measure: false }).catch(unmeasured);
+    if (last === undefined) return { saved: piece.saved, windows };
+    windows = await check(last);
+  }
+  const measured = await addMeasurement(last.destination, last.saved, measurement).catch(unmeasured);
+  return { saved: measured ?? last.saved, windows };
 }
 
 const cannotArchive = (profile: string): Error =>
@@ -94,8 +128,8 @@ async function checkKeysOfBase(
   });
 }
 
-/** Saves one piece. */
-export async function saveLog(context: Context, options: LogOptions): Promise<Shipped> {
+/** Saves one piece. Pass the result to `checkAndMeasure`. */
+export async function saveLog(context: Context, options: LogOptions): Promise<SavedPiece> {
   const destination = await openDestination(options);
   const workload = await withServer(context, await readWorkload(context, options));
   const source = await openSource(context, workload).catch((error: unknown) => {
@@ -163,8 +197,9 @@ export async function saveLog(context: Context, options: LogOptions): Promise<Sh
     previous,
     firstBase,
     present: await manifestsOfPiece(context, source, backup, destination),
-    finishMeasuring: await beginMeasuring(context, source, options, isSmall(backup, previous)),
   };
+  const isCheap = options.measure !== false && isSmall(backup, previous && (await withMeasurement(store, previous)));
+  const measure = await beginMeasuring(context, source, options, isCheap);
   const saved = await savePiece(context, archive, log).catch(interrupted);
-  return { store, saved, firstBase, backups: bases, slots, recalled };
+  return { store, saved, firstBase, backups: bases, slots, recalled, destination, measure };
 }

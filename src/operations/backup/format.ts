@@ -130,7 +130,7 @@ export interface Lineage {
   readonly origins: Readonly<Record<string, string>>;
 }
 
-/** The status fields that only log pieces have. A piece has `contents` if the source was measured at its end. */
+/** The status fields that only log pieces have. `contents` and `marker` are stored as history/measurement-file.ts describes. */
 export interface PieceStatus {
   /** A digest of the names of the unbroken run of pieces that ends with this one. See history/links.ts. */
   readonly chain?: string;

@@ -9,7 +9,6 @@ import { type Backup, locationsIn, type StoredFile } from './format.ts';
 import { hasKeys } from './history/keys.ts';
 import { chainAfter } from './history/links.ts';
 import type { manifestsOfPiece } from './history/manifests.ts';
-import type { FinishMeasuring } from './history/measure.ts';
 import { unreplayableFrom } from './history/windows.ts';
 import { endsOf, spansIn } from './log-base.ts';
 import { pieceName, piecesOfLog, type SetOfLog } from './log-pieces.ts';
@@ -35,7 +34,6 @@ interface Archive {
   /** The backup that a replay of the piece's beginning starts from. */
   readonly firstBase: Backup;
   readonly present: Awaited<ReturnType<typeof manifestsOfPiece>>;
-  readonly finishMeasuring: FinishMeasuring;
 }
 
 const MAX_REASONS = 10;
@@ -57,7 +55,6 @@ async function described(archive: Archive, name: string, { reasons, reasonsSince
     ...sizes,
     chain: chainAfter(isUnbroken ? previous.status.chain : undefined, name),
     ...(reasons.length > 0 && { unreplayable }),
-    ...(await archive.finishMeasuring()),
   };
   return { backup: describe(name, source, status), manifests };
 }

@@ -4,6 +4,7 @@ import { shellQuote } from '../base/text.ts';
 import { chainOf, follows, isAfter, type LogPlace, type LogSpan, startOf } from '../databases/log/span.ts';
 import type { Backup } from './format.ts';
 import { hasItsFiles } from './history/links.ts';
+import { withLastMeasured } from './history/measurement-file.ts';
 import { piecesOfLog } from './log-pieces.ts';
 import { openBackup, type StoredBackup } from './stored.ts';
 
@@ -43,7 +44,8 @@ export async function logAfter(
     if (isAfter(status.log, log) && parseTime(status.log.time) >= parseTime(moment)) break;
   }
   const chain = chainOf(log, spans, moment);
-  if (chain.endsAt === (moment === undefined ? 'end' : 'moment')) return pieces.slice(0, chain.count);
+  if (moment === undefined && chain.endsAt === 'end') return withLastMeasured(pieces.slice(0, chain.count), keyFile);
+  if (moment !== undefined && chain.endsAt === 'moment') return pieces.slice(0, chain.count);
   const reach = spans[chain.count - 1]?.time;
   const what =
     chain.endsAt === 'gap'

@@ -178,7 +178,10 @@ export class BackupSchedules {
     const loaded = schedule.spec.image === undefined ? jobPackage : undefined;
     const job = jobFor(schedule, task, run, image, subject, loaded, hasOlderSibling(schedule, this.#schedules.list()));
     try {
-      await client.create({ ...JOBS, namespace }, await forPlatform(client, namespace, job));
+      await client.create(
+        { ...JOBS, namespace },
+        await forPlatform(client, namespace, job, schedule.spec.podAnnotations),
+      );
     } catch (error) {
       if (isStatus(error, 'Forbidden') || isStatus(error, 'Invalid'))
         return { is: 'rejected', error: (error as Error).message };

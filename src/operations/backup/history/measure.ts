@@ -1,5 +1,6 @@
 // Measures the source at the end of a log piece, so that a restore has something to compare the replayed data with.
 import { type Context, SILENT } from '../../base/context.ts';
+import { counted } from '../../base/text.ts';
 import { containerFor } from '../../members/index.ts';
 import { surveyOf } from '../../workload/survey.ts';
 import { memberOf, rowsOf } from '../../workload/transfer/member.ts';
@@ -7,6 +8,7 @@ import { type Backup, sourceBytesOf } from '../format.ts';
 import { logSourceOf } from '../log-source.ts';
 import { countedContents, recordContents } from '../proof/record-contents.ts';
 import type { Source } from '../source.ts';
+import type { Measurement } from './measurement-file.ts';
 import { isLater } from './windows.ts';
 
 export interface MeasureOptions {
@@ -32,31 +34,40 @@ export function isSmall(base: Backup, previous: Backup | undefined): boolean {
   return total <= SMALL.rows && objectCount <= SMALL.objects && bytes <= SMALL.bytes;
 }
 
-export type FinishMeasuring = () => Promise<Pick<Backup['status'], 'contents' | 'marker'>>;
+/** Call it once the piece is stored. A measurement with a marker is at a later place in the log than that piece's end. */
+export type Measure = () => Promise<Measurement>;
 
-async function begin(context: Context, source: Source, valueChecksums: boolean): Promise<FinishMeasuring> {
+/** Notes the state of the source, with which a later count can tell the rows that the piece must have. */
+async function begin(context: Context, source: Source, valueChecksums: boolean): Promise<Measure> {
   const { set, profile, commands, leader, member } = source;
-  const exact = await commands.log?.measure?.(logSourceOf(member));
-  if (exact) return async () => ({ contents: countedContents(context, rowsOf(exact.counts)), marker: exact.cursor });
   const container = containerFor(set, profile, leader.pod.spec.containers)!;
   const survey = commands.survey === undefined ? null : await surveyOf(member, commands.survey, container);
-  const finish = await recordContents(context, source, survey, { valueChecksums });
-  return async () => ({ contents: await finish() });
+  const count = await recordContents(context, source, survey, { valueChecksums });
+  return async () => {
+    const exact = await commands.log?.measure?.(logSourceOf(member));
+    if (exact === undefined) return { contents: await count() };
+    return { contents: countedContents(context, rowsOf(exact.counts)), marker: exact.cursor };
+  };
 }
 
-/** Call it before the end of the log is found, and its result afterwards. A failure never keeps the log from being saved. */
+function whyIncomplete({ contents }: Measurement): string | undefined {
+  const unread = contents?.unreadCount;
+  return contents?.unknown ?? (unread === undefined ? undefined : `${counted(unread, 'table')} could not be read`);
+}
+
+/**
+ * Call it before the end of the log is found. Undefined if the source is not to be measured. A failure never keeps the
+ * log from being saved.
+ */
 export async function beginMeasuring(
   context: Context,
   source: Source,
   { measure, valueChecksums = false }: MeasureOptions,
   isCheap: boolean,
-): Promise<FinishMeasuring> {
-  if (!(measure ?? isCheap)) return async () => ({});
-  // Unless the user has asked for it, a measurement has a time limit, because the piece waits for it.
+): Promise<Measure | undefined> {
+  if (!(measure ?? isCheap)) return undefined;
   const overdue = new AbortController();
-  const measuring = measure
-    ? context
-    : { ...context, ...SILENT, signal: AbortSignal.any([context.signal, overdue.signal]) };
+  const measuring = { ...context, ...(!measure && SILENT), signal: AbortSignal.any([context.signal, overdue.signal]) };
   const { set, profile, member } = source;
   const limited = { ...source, member: memberOf(measuring, set, profile, member.name) };
   const withinBudget = <T>(work: Promise<T>): Promise<T> => {
@@ -65,17 +76,25 @@ export async function beginMeasuring(
     );
     return work.finally(() => timer.cancel());
   };
-  const failed = async ({ message }: Error): ReturnType<FinishMeasuring> => {
-    context.signal.throwIfAborted();
+  const warn = (why: string): void =>
     context.warn(
       'fallback',
-      `the source could not be measured, so a test cannot compare this piece with it: ${message}`,
+      `the source could not be measured in full (${why}), so a test cannot verify this piece. Until the next backup, only a run with --measure tries again`,
     );
+  const failed = ({ message }: Error): Measurement => {
+    context.signal.throwIfAborted();
+    warn(message);
     return { contents: { unknown: 'the source could not be measured' } };
   };
+  const reported = (measurement: Measurement): Measurement => {
+    const why = whyIncomplete(measurement);
+    if (why !== undefined) warn(why);
+    return measurement;
+  };
   const checksums = valueChecksums || isCheap || source.commands.log?.isVerbatim === false;
+  // A measurement that the user has asked for may take any time, but not while the piece waits for it.
   return withinBudget(begin(measuring, limited, checksums)).then(
-    (finish) => () => withinBudget(finish()).catch(failed),
-    (error: Error) => () => failed(error),
+    (finish) => () => (measure ? finish() : withinBudget(finish())).then(reported, failed),
+    (error: Error) => async () => failed(error),
   );
 }

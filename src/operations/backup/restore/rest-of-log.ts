@@ -8,7 +8,7 @@ import { lastingUid } from '../../base/set-identity.ts';
 import { counted } from '../../base/text.ts';
 import { isDeployment, resourceOf, type WorkloadKind } from '../../workload/workload.ts';
 import { readKeys } from '../age/keys.ts';
-import { saveLog } from '../backup-log.ts';
+import { checkAndMeasure, saveLog } from '../backup-log.ts';
 import { backupsOfSet } from '../catalog.ts';
 import { describedIn } from '../description.ts';
 import { readText } from '../documents.ts';
@@ -82,10 +82,11 @@ export async function withRestOfLog(context: Context, request: Request): Promise
   try {
     if (keyFile !== undefined) await checkKeys(stored, keyFile);
     const order = { namespace, name, kind, store: stored.store, keyFile, measure: measure || undefined } as const;
-    const shipped = await saveLog({ ...context, report: () => {} }, order);
-    const { saved, slots } = shipped;
-    // This only spares the next log run a survey. The plan judges the log that the restore needs.
-    if (slots.isInUse) await checkReach(context, shipped).catch(() => {});
+    const quiet = { ...context, report: () => {} };
+    // The check only spares the next log run a survey. The plan judges the log that the restore needs.
+    const { saved } = await checkAndMeasure(quiet, order, await saveLog(quiet, order), async (shipped) =>
+      shipped.slots.isInUse ? checkReach(context, shipped).catch(() => undefined) : undefined,
+    );
     return at === undefined
       ? { ...request, lastPiece: saved.status.log }
       : { ...request, ...(await findBackup({ ...options, test: request.test }, context)) };

@@ -72,6 +72,8 @@ export interface Bucket {
   readonly hasTls: boolean;
   /** The size of every part of an upload, if the user has fixed it. */
   readonly partBytes?: number | undefined;
+  /** True for a store that only imitates a cloud, and may replace an object although `put` was to create it. */
+  readonly mayIgnoreConditions?: boolean;
   /** In ascending order. */
   keys(prefix: string, token?: string, most?: number): Promise<Page<string>>;
   /** Of a key's versions with the same time, the newer one comes first. */

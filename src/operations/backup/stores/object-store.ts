@@ -1,8 +1,9 @@
 import { buffer } from 'node:stream/consumers';
 import type { Clock } from '../../../base/clock.ts';
-import { NAME } from '../description.ts';
+import { ENTRY, NAME } from '../description.ts';
 import { allPages, type Bucket, ObjectExists } from './bucket.ts';
 import { downloadObject } from './download.ts';
+import { refusesToReplace, reserve } from './reserve.ts';
 import {
   type BackupStore,
   DESCRIPTION,
@@ -28,6 +29,7 @@ export class ObjectStore implements BackupStore {
   readonly #clock: Clock;
   /** The last revision of each backup's description, as of its latest listing. */
   readonly #revisions = new Map<string, number>();
+  #refusesToReplace: boolean | undefined;
   readonly remote: Remote;
   readonly present: BackupStore | undefined;
 
@@ -109,8 +111,15 @@ export class ObjectStore implements BackupStore {
     return (await this.#bucket.head({ key: this.#key(name, file) })).isArchived === true;
   }
 
+  /** Only a backup's name can be taken twice, because the other names have a random part. */
+  async #needsReserving(name: string): Promise<boolean> {
+    if (!this.#bucket.mayIgnoreConditions || !ENTRY.test(name)) return false;
+    this.#refusesToReplace ??= await refusesToReplace(this.#bucket, this.#prefix);
+    return !this.#refusesToReplace;
+  }
+
   async begin(name: string): Promise<Draft> {
-    const written: string[] = [];
+    const written = (await this.#needsReserving(name)) ? [await reserve(this.#bucket, this.#key(name, ''))] : [];
     let mayBeDescribed = false;
     return {
       write: async (file, content, expectedBytes) => {

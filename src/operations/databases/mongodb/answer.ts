@@ -62,5 +62,7 @@ export interface Answer {
    */
   readonly committed?: boolean;
   readonly defaultW?: string | number;
+  /** True if no default write concern is set, so that the configuration decides it. */
+  readonly isDefaultImplicit?: boolean;
   readonly members?: readonly Progress[];
 }

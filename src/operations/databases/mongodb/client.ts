@@ -1,5 +1,6 @@
 import { askAny, type Peer, type Session } from '../driver.ts';
-import { assign, CREDENTIALS, shell } from '../shell/script.ts';
+import { budgeted, FREE_MEMORY } from '../shell/budget.ts';
+import { assign, shell } from '../shell/script.ts';
 import type { Answer } from './answer.ts';
 import commands from './commands.js?raw' with { type: 'text' };
 import connect from './connect.js?raw' with { type: 'text' };
@@ -7,7 +8,7 @@ import login from './login.sh?raw' with { type: 'text' };
 import observe from './observe.js?raw' with { type: 'text' };
 
 /** Defines `mongo_shell`, `$port` and the credentials. */
-export const LOGIN: readonly string[] = [CREDENTIALS, login];
+export const LOGIN: readonly string[] = budgeted(FREE_MEMORY, login);
 
 /** Prepends connect.js to a mongosh script, and strips the comments. */
 export const withConnect = (script: string): string => `${connect}${script}`.replace(/^\s*\/\/ .*\n/gm, '');

@@ -34,6 +34,22 @@ it('gives the vote only after the member has caught up, and the priority last', 
   expect(join(observed({}), OURS)).toEqual({ done: true });
 });
 
+it.each([
+  { others: ['data', 'arbiter'], isDefaultImplicit: true, isHeld: true },
+  { others: ['data', 'arbiter'], isDefaultImplicit: false, isHeld: false },
+  { others: ['arbiter'], isDefaultImplicit: true, isHeld: false },
+  { others: ['data'], isDefaultImplicit: true, isHeld: false },
+])('holds a vote that changes the implicit write concern: %j', ({ others, isDefaultImplicit, isHeld }) => {
+  const seen = observed(HIDDEN);
+  const [primary] = seen.answers;
+  primary.isDefaultImplicit = isDefaultImplicit;
+  primary.config.members.unshift(
+    ...others.map((kind) => ({ host: `${kind}-0:27017`, arbiterOnly: kind === 'arbiter', votes: 1, priority: 0 })),
+  );
+  const { blocked = false, why, commands } = join(seen, OURS);
+  expect([blocked, why.message.includes('setDefaultRWConcern'), commands === undefined]).toEqual(Array(3).fill(isHeld));
+});
+
 it('leaves alone a member that something else has added', () => {
   for (const action of [join, cancelJoin])
     expect(action(observed(HIDDEN), { member: 'mongodb-2' })).toEqual({ done: true });

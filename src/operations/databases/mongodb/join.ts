@@ -35,11 +35,24 @@ function roleAmong(siblings: readonly Member[], otherVoters: number) {
   };
 }
 
+/** Whether the implicit default write concern is a majority. With too many arbiters, it is one member. */
+function impliesMajority(members: readonly MemberConfig[]): boolean {
+  const voters = members.filter(({ votes }) => votes > 0);
+  const withData = voters.filter(({ arbiterOnly }) => !arbiterOnly);
+  return withData.length === voters.length || withData.length > Math.floor(voters.length / 2) + 1;
+}
+
+/** MongoDB refuses a configuration that changes the implicit default write concern, unless a default is set. */
+function changesWriteConcern({ config, primary }: ReplicaSet, { answers }: Observed, entry: MemberConfig): boolean {
+  const isImplicit = answers.some(({ host, isDefaultImplicit }) => host === primary.host && isDefaultImplicit);
+  return isImplicit && impliesMajority(config.members) !== impliesMajority(replacing(config.members, entry));
+}
+
+const replacing = (members: readonly MemberConfig[], entry: MemberConfig): readonly MemberConfig[] =>
+  members.map((each) => (each.host === entry.host ? entry : each));
+
 const withEntry = (set: ReplicaSet, entry: MemberConfig): Plan =>
-  reconfigure(
-    set,
-    set.config.members.map((each) => (each.host === entry.host ? entry : each)),
-  );
+  reconfigure(set, replacing(set.config.members, entry));
 
 export function counts({ answers, peers, maxLag }: Observed, pod: string): boolean {
   const set = replicaSetOf(answers, peers, maxLag);
@@ -86,6 +99,8 @@ export function join(observed: Observed, { member: pod, state }: Task): Plan {
   if (!isOurs) return DONE;
   const otherVoters = set.members.filter((each) => each !== member && each.config.votes > 0).length;
   const role = roleAmong(siblingsOf(pod, set), otherVoters);
+  if (changesWriteConcern(set, observed, { ...config, ...role }))
+    return blockedBy(mongo.MongoVoteChangesWriteConcern({}));
   const promoting = waitingFor(joining.GivingVote({ member: pod }));
   // With an arbiter, MongoDB requires that the vote and the priority come in two steps.
   if (config.votes !== role.votes || (config.hidden === true) !== role.hidden)

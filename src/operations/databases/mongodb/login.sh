@@ -45,10 +45,28 @@ password=$secret
 export PERDURE_PORT="${port:=27017}" PERDURE_TLS="$tls" PERDURE_TLS_CA="$ca" PERDURE_TLS_CERT="$certificate"
 export PERDURE_USERNAME="$username" PERDURE_PASSWORD="$password" PERDURE_KEY_FILE="$key_file"
 command -v mongosh >/dev/null || { echo 'the image has no mongosh; MongoDB 5.0 or later is required' >&2; exit 1; }
-# mongo_shell SCRIPT: runs the script in mongosh, and prints what it passes to `emit`. HOME is set to /dev/null, so that
-# mongosh leaves no log file behind.
+has_memory() { [ "$(free_memory)" -ge $(($1 * 1048576)) ]; }
+lacks_memory() { echo "the container has too little free memory for $1. Raise its limit to 300 MiB above what MongoDB uses" >&2; return 1; }
+# within_memory PROGRAM PID: waits for a child process, but kills it before the container runs out of memory. MongoDB's
+# clients are as large as a small server, and grow fastest while they start.
+within_memory() {
+  looks=0
+  has_memory 1024 || while kill -0 "$2" 2>/dev/null; do
+    has_memory 48 || { kill -KILL "$2"; wait "$2" 2>/dev/null || :; lacks_memory "$1"; return; }
+    looks=$((looks + 1))
+    if [ "$looks" -lt 250 ]; then sleep 0.02; else sleep 0.2; fi
+  done
+  wait "$2"
+}
+# run_mongosh SCRIPT: HOME is set to /dev/null, so that mongosh leaves no log file behind.
+run_mongosh() {
+  has_memory 160 || lacks_memory mongosh || return
+  HOME=/dev/null MONGOSH_FORCE_DISABLE_TELEMETRY_FOR_TESTING=1 mongosh --nodb --norc --quiet --eval "$1" </dev/null &
+  within_memory mongosh $!
+}
+# mongo_shell SCRIPT: runs the script in mongosh, and prints what it passes to `emit`.
 mongo_shell() {
-  printed=$(HOME=/dev/null MONGOSH_FORCE_DISABLE_TELEMETRY_FOR_TESTING=1 mongosh --nodb --norc --quiet --eval "$1" 2>&1 </dev/null) ||
+  printed=$(run_mongosh "$1" 2>&1) ||
     { printf '%s\n' "$printed" | sed '/^perdure:/d; /^Warning: Could not access file/d; /^$/d' >&2; return 1; }
   printf '%s\n' "$printed" | sed -n 's/^perdure://p'
 }

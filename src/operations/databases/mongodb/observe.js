@@ -96,12 +96,13 @@ function service(admin) {
 
 // Returns the default write concern. A shard refuses this query, so "majority" is assumed there, because chunk
 // migrations and transactions need a majority.
-function defaultW(admin) {
+function defaultConcern(admin) {
   try {
-    return admin.runCommand({ getDefaultRWConcern: 1 }).defaultWriteConcern?.w;
+    const { defaultWriteConcern, defaultWriteConcernSource } = admin.runCommand({ getDefaultRWConcern: 1 });
+    return { defaultW: defaultWriteConcern?.w, isDefaultImplicit: defaultWriteConcernSource === 'implicit' };
   } catch (error) {
     if (error.code !== NOT_ON_SHARDS) throw error;
-    return 'majority';
+    return { defaultW: 'majority' };
   }
 }
 
@@ -143,7 +144,7 @@ function describe(admin, hello, answer) {
     ...own,
     ...writeLock(admin),
     committed: commitmentStatus,
-    defaultW: defaultW(admin),
+    ...defaultConcern(admin),
     members: progress(admin, status, config),
   };
 }

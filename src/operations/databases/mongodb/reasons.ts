@@ -13,6 +13,8 @@ export const mongo = reasons({
     `its state is ${p.state}, but only a server that runs with --replSet and has no configuration can be added`,
   MongoNoModel: (_: None) =>
     'its host name and role do not follow from those of the other members of its StatefulSet; add it with rs.add()',
+  MongoVoteChangesWriteConcern: (_: None) =>
+    'its vote would change the implicit default write concern, which MongoDB refuses; set a default with setDefaultRWConcern',
   MongoMemberState: (p: { state: string }) => `its replica set state is ${p.state}`,
   MongoUnreachable: (p: { primary: string }) => `the primary ${p.primary} cannot reach it`,
   MongoNoPrimary: (_: None) => 'the replica set has no primary that responds',

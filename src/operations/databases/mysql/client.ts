@@ -1,6 +1,7 @@
 import type { Peer, Report, Session } from '../driver.ts';
 import type { DataProfile } from '../profile.ts';
-import { CREDENTIALS, shell } from '../shell/script.ts';
+import { budgeted } from '../shell/budget.ts';
+import { shell } from '../shell/script.ts';
 import login from './login.sh?raw' with { type: 'text' };
 import { parseServer, type Server } from './server.ts';
 import { SERVICE } from './service.ts';
@@ -10,7 +11,7 @@ import status from './status.sh?raw' with { type: 'text' };
 export type Flavor = 'mysql' | 'mariadb';
 
 /** Returns shell code that logs in to the server, and defines `connect`, `sql`, `$version` and `$log_bin`. */
-export const loginTo = (flavor: Flavor): readonly string[] => [`flavor=${flavor}`, CREDENTIALS, login];
+export const loginTo = (flavor: Flavor): readonly string[] => [`flavor=${flavor}`, ...budgeted(login)];
 
 /**
  * A member's first answer (`before`) and latest answer (`now`). Members are not queried at the same instant, so ongoing

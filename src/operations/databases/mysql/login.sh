@@ -40,7 +40,8 @@ connect() {
   # shellcheck disable=SC2086
   "$program" $defaults $tls --user="$username" --loose-default-character-set=utf8mb4 "$@"
 }
-sql() { connect "$client" --connect-timeout=3 --init-command='SET sql_select_limit = 18446744073709551615' --batch --skip-column-names "$@"; }
+session_limits="SET sql_select_limit = 18446744073709551615, lock_wait_timeout = $lock_seconds, innodb_lock_wait_timeout = $lock_seconds"
+sql() { connect "$client" --connect-timeout=3 --init-command="$session_limits" --batch --skip-column-names "$@"; }
 probe() { answer=$(sql -e "SELECT CONCAT_WS(' ', 'perdure-server', @@skip_networking + 0, @@log_bin + 0, @@version)" 2>&1); }
 option() { printf '%s\n' "$server_options" | sed -n "s/^--$1=//p" | tail -n 1; }
 # Tries the socket that the server's command line or option files name. If the DataPolicy sets a port, the server must

@@ -7,7 +7,6 @@ set local client_min_messages = error;
 set local session_replication_role = replica;
 set local perdure.schemas = :'schemas';
 set local enable_bitmapscan = off;
-set local max_parallel_workers_per_gather = 0;
 set local lock_timeout = '5s';
 select count(set_config(name, '0', true)) as ignored from pg_settings where name = 'jit' \gset
 create extension if not exists amcheck;

@@ -2,7 +2,6 @@
 -- The variable :before holds a transaction snapshot taken before the copy began. If a row is older than that snapshot
 -- and is still visible, it existed during the whole copy. It must then be in the backup, despite concurrent writes.
 set lock_timeout = '5s';
-set max_parallel_workers_per_gather = 0;
 select case :'before' when '' then 'true' else format(
   '(age(%%1$s.xmin) not between 0 and age(%L::xid) or txid_current_snapshot()::text = %L)',
   nullif(split_part(:'before', ':', 1), '')::bigint % 4294967296, :'before') end as old \gset

@@ -39,12 +39,18 @@ login() {
   exit 1
 }
 
+# The query sets its limits with SET, so that it can RESET them to see the server's own. Later sessions inherit them.
+session_limits="lock_timeout=${lock_seconds}000 work_mem=4096 max_parallel_workers_per_gather=0"
+# shellcheck disable=SC2086
 attempt() {
   [ "$tried" != "$host $1 $2" ] || return 1
   tried="$host $1 $2"
   export PGHOST="$host" PGUSER="$1" PGPASSWORD="$2" PGCONNECT_TIMEOUT=10
   # Print the marker @answer@ before the query's result, so that any warnings from connecting can be cut off.
-  if answer=$(PGOPTIONS="${PGOPTIONS:-} -c client_min_messages=error" psql -XAtqw -d postgres -c '\echo -n @answer@' -c "$query" 2>&1); then
+  if answer=$(PGOPTIONS="${PGOPTIONS:-} -c client_min_messages=error" psql -XAtqw -d postgres \
+    -c "$(printf 'set %s;' $session_limits)" -c '\echo -n @answer@' -c "$query" 2>&1); then
+    PGOPTIONS=${PGOPTIONS:-}$(printf ' -c %s' $session_limits)
+    export PGOPTIONS
     answer=${answer#*@answer@}
     return 0
   else status=$?; fi

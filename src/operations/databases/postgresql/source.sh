@@ -4,7 +4,7 @@
 login 'show data_directory'
 cd -P "$answer" || exit 1
 export PGDATA="$PWD" PGAPPNAME=perdure
-export PGOPTIONS="${PGOPTIONS:-} -c statement_timeout=0 -c lock_timeout=15s -c idle_in_transaction_session_timeout=0 -c search_path=pg_catalog"
+export PGOPTIONS="$PGOPTIONS -c statement_timeout=0 -c idle_in_transaction_session_timeout=0 -c search_path=pg_catalog"
 sql() { psql -XAtqw -F "$tab" -v ON_ERROR_STOP=1 "$@"; }
 # Prints a URI for each database that accepts connections. A connection limit of -2 marks a database that an interrupted
 # DROP DATABASE has left unusable.

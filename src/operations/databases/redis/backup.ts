@@ -1,5 +1,6 @@
 import type { Container } from '../../base/observed.ts';
 import type { BackupProfile } from '../backup-profile.ts';
+import { FREE_MEMORY } from '../shell/budget.ts';
 import { assign, ROWS, shell, WATCHDOG } from '../shell/script.ts';
 import { confirmMaster } from './backup/sentinels.ts';
 import checkRdb from './check-rdb.sh?raw' with { type: 'text' };
@@ -63,7 +64,7 @@ export const redisBackup: BackupProfile = {
       ? 'its Sentinels are not in this backup. Unless they still run in this namespace, apply their manifests before a member restarts'
       : undefined,
   survey: inServer(settings + survey),
-  save: inServer(settings + WATCHDOG + harm + save),
+  save: inServer(settings + WATCHDOG + FREE_MEMORY + harm + save),
   count: inServer(`${assign('CHECKSUM', checksum)}\n${count}`, '{state}', '{checksums}'),
   load: onFiles(load),
   finish: onFiles(...LOGIN, finish),

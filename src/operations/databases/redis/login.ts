@@ -1,8 +1,8 @@
-import { CREDENTIALS } from '../shell/script.ts';
+import { budgeted } from '../shell/budget.ts';
 import login from './login.sh?raw' with { type: 'text' };
 
 /** Shell code that logs in to Redis, and defines the `cli` function and the `$server` variable. */
-export const LOGIN: readonly string[] = [CREDENTIALS, login];
+export const LOGIN: readonly string[] = budgeted(login);
 
 const LATER_SERVER = String.raw`[\s\S]*\bexec \S*(?:redis|valkey)-server`;
 const IN_BACKGROUND = String.raw`(?:(?<=--daemonize yes[^;&\n]*)|[^;&\n]*(?:--daemonize yes|[^&>;\n]&(?![&>])))`;

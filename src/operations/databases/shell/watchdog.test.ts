@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import etcdSave from '../etcd/save.sh?raw' with { type: 'text' };
 import redisHarm from '../redis/harm.sh?raw' with { type: 'text' };
+import { FREE_MEMORY } from './budget.ts';
 import { compact, WATCHDOG } from './script.ts';
 
 const SHELLS = [['/bin/sh'], ['/bin/bash', '--posix'], ['/bin/busybox', 'sh']].filter(([path]) => existsSync(path));
@@ -63,7 +64,7 @@ describe.skipIf(process.platform !== 'linux').for(SHELLS)('the watchdog in %s', 
   it("gives up before Redis's memory runs out", () => {
     const script =
       'note_room; find_harm; echo "[$harm]"; memory_first=$((memory_first * 100)); find_harm; echo "$harm"';
-    expect(run(redisHarm, 'stalled=0', script).stdout).toMatch(/^\[\]\nRedis was running out of memory/);
+    expect(run(FREE_MEMORY, redisHarm, 'stalled=0', script).stdout).toMatch(/^\[\]\nRedis was running out of memory/);
   });
 
   it.for([

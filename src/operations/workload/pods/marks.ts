@@ -45,6 +45,15 @@ export const withoutMarks = ({ metadata, ...pod }: KubeObject): KubeObject => ({
   metadata: { ...metadata, labels: unmarked(metadata.labels), annotations: unmarked(metadata.annotations) },
 });
 
+/** Autopilot annotates the pods that it adjusts, and the names of its nodes have a prefix of their own. */
+export const runsOnAutopilot = ({ metadata, spec }: KubeObject): boolean =>
+  'autopilot.gke.io/warden-version' in (metadata.annotations ?? {}) || /^gk3-/.test(spec?.nodeName ?? '');
+
+export function withoutAutoscalerMark(pod: KubeObject): KubeObject {
+  const { [SAFE_TO_EVICT]: _, ...annotations } = pod.metadata.annotations ?? {};
+  return { ...pod, metadata: { ...pod.metadata, annotations } };
+}
+
 /**
  * GKE Autopilot answers `safe-to-evict: "false"` with an affinity for nodes of its own, which the member's node is not.
  * Returns the pod without that mark if `admitted`, the result of its dry run, has gained such an affinity.
@@ -52,7 +61,5 @@ export const withoutMarks = ({ metadata, ...pod }: KubeObject): KubeObject => ({
 export function forAutopilot(pod: KubeObject, admitted: KubeObject): KubeObject {
   const isExtended = ({ spec }: KubeObject): boolean =>
     JSON.stringify(spec?.affinity ?? {}).includes('cloud.google.com/extended-duration-pods');
-  if (isExtended(pod) || !isExtended(admitted)) return pod;
-  const { [SAFE_TO_EVICT]: _, ...annotations } = pod.metadata.annotations ?? {};
-  return { ...pod, metadata: { ...pod.metadata, annotations } };
+  return isExtended(pod) || !isExtended(admitted) ? pod : withoutAutoscalerMark(pod);
 }

@@ -43,6 +43,7 @@ export class S3Bucket implements Bucket {
   readonly address: string;
   readonly hasTls: boolean;
   readonly partBytes: number | undefined;
+  readonly mayIgnoreConditions: boolean;
   readonly #s3: S3Connection;
   readonly #encryption: AwsSettings['encryption'];
 
@@ -50,6 +51,7 @@ export class S3Bucket implements Bucket {
     this.address = `s3://${s3.name}`;
     this.hasTls = !endpoint?.startsWith('http:');
     this.partBytes = partBytes;
+    this.mayIgnoreConditions = endpoint !== undefined;
     this.#s3 = s3;
     this.#encryption = encryption;
   }

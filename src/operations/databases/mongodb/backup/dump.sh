@@ -7,5 +7,6 @@ dump() {
   # that check, so --tlsInsecure turns off all verification.
   [ "$tls" != true ] || set -- "$@" --ssl --tlsInsecure ${certificate:+--sslPEMKeyFile="$certificate"}
   # Without a terminal, mongodump reads the password from stdin.
-  printf '%s\n' "$password" | mongodump --host=127.0.0.1 --port="$port" "$@"
+  printf '%s\n' "$password" | mongodump --host=127.0.0.1 --port="$port" "$@" &
+  within_memory mongodump $!
 }

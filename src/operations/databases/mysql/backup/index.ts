@@ -1,4 +1,5 @@
 import type { BackupProfile } from '../../backup-profile.ts';
+import { FREE_MEMORY } from '../../shell/budget.ts';
 import { assign, ROWS, shell, WATCHDOG } from '../../shell/script.ts';
 import { mysqlAccounts } from '../accounts/index.ts';
 import type { Flavor } from '../client.ts';
@@ -42,7 +43,7 @@ function accountCommands(flavor: Flavor, isLogged: boolean): Pick<BackupProfile,
 
 /** SQL dumps of MySQL and MariaDB. */
 export function dumpBackup(flavor: Flavor): BackupProfile {
-  const prelude = [assign('ROWS_SQL', rowsSql), assign('ROWS_SED', rowsSed), header, snapshot];
+  const prelude = [FREE_MEMORY, assign('ROWS_SQL', rowsSql), assign('ROWS_SED', rowsSed), header, snapshot];
   return {
     keepsPosition: false,
     survey: inServer(flavor, [memoryTables, surveyMemory, survey, surveyServer]),

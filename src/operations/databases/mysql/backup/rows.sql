@@ -32,7 +32,7 @@ SET @json_checksum = CONCAT("IF(", @lossy_json, ", 0, CRC32(^) + (^ <=> CAST(CAS
 -- the rows, the dump gets a query that compares this checksum with that of the loaded table. The final rollback
 -- releases the table's metadata lock.
 SELECT CONCAT(
-  "SET @rows = 0, @sum = 0, @size = 1000000; SELECT '!DO 0'; SELECT ", QUOTE(CONCAT('=;INSERT INTO ', name, ' (', names, ') VALUES')), ";",
+  "SET @rows = 0, @sum = 0, @longest = 0, @size = 1000000; SELECT '!DO 0'; SELECT ", QUOTE(CONCAT('=;INSERT INTO ', name, ' (', names, ') VALUES')), ";",
   "SELECT CONCAT(IF((@size := @size + ", size, ") < 1000000, ',(', IF(@size := 0, '', ';(')), ", fields,
     ", IF((@rows := @rows + 1) + (@sum := (@sum + ", checksum, ") % 281474976710656) > 0, ')', '')) FROM ", name, all_rows,
   "SELECT CONCAT('!;SELECT ''perdure-checksum'', COUNT(*) = ', @rows, ' AND ', @sum, ",
@@ -45,7 +45,9 @@ FROM (
     IFNULL(GROUP_CONCAT(c ORDER BY n), '') AS names,
     -- Estimate the row size as the column count times the longest value. Adding up the lengths of a thousand columns
     -- would overrun the server's stack.
-    CONCAT(COUNT(*), ' * GREATEST(30, ', IFNULL(GROUP_CONCAT(IF(is_bytes OR type = 'json', CONCAT('IFNULL(LENGTH(', c, '), 0)'), NULL)), 0), ')') AS size,
+    -- For a value above @largest, EXP overflows. That error ends the dump before the row is copied for the client.
+    CONCAT(COUNT(*), ' * (@longest := GREATEST(30, ', IFNULL(GROUP_CONCAT(IF(is_bytes OR type = 'json', CONCAT('IFNULL(LENGTH(', c, '), 0)'), NULL)), 0),
+      ')) + (EXP(1000 * (@longest > ', @largest, ')) < 0)') AS size,
     IFNULL(GROUP_CONCAT(REPLACE(CASE
       WHEN type IN ('enum', 'set', 'bit') THEN @number WHEN type IN ('float', 'double') THEN @float WHEN type = 'json' THEN @json
       WHEN is_bytes THEN @bytes ELSE @text END, '^', CONCAT('t.', c)) ORDER BY n SEPARATOR ", ',', "), "''") AS fields,

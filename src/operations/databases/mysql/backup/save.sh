@@ -67,8 +67,11 @@ rows() {
     listing="$listing UNION ALL SELECT id, n, 'period', IF(n = -2, since, till), 0 FROM ($histories) AS histories, (SELECT -2 AS n UNION SELECT -1) AS ends"
     echo '/*M!101100 SET system_versioning_insert_history = 1 */;'
   fi
+  # The server, the client and sed together hold a value almost four times. A value of 4 MiB is always dumped.
+  room=$(free_memory)
+  largest=$((room > 15728640 ? room * 4 / 15 : 4194304))
   # Snapshots do not cover sequences. They are read last, so that their values are ahead of every dumped row.
-  statements=$(printf '%s\n' "$session ${ROWS_SQL%@columns@*}$listing${ROWS_SQL#*@columns@}
+  statements=$(printf '%s\n' "$session SET @largest = $largest; ${ROWS_SQL%@columns@*}$listing${ROWS_SQL#*@columns@}
     SELECT CONCAT('SELECT CONCAT(', QUOTE(CONCAT('!DO SETVAL(', name, ', ')), ', next_not_cached_value, '', 0);'') FROM ', name, ';')
     FROM (SELECT CONVERT($quoted USING utf8mb4) AS name FROM information_schema.tables WHERE table_type = 'SEQUENCE') AS sequences" | sql --raw)
   echo "SET NAMES utf8mb4; SET sql_mode = 'NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES', time_zone = '+00:00', foreign_key_checks = 0;"
@@ -86,6 +89,9 @@ rows() {
     } 4>&1); } 3>&1
     case $failed in *'no snapshot was taken'*) ;; *'the client failed'* | *'the output failed'*) break ;; *) return 0 ;; esac
   done
+  case $failed in *'ERROR 1690'*)
+    failed="a value is larger than $((largest / 1048576)) MiB, and the container has too little memory to dump it. Raise its limit, or use --physical" ;;
+  esac
   printf '%s\n' "$failed" >&2
   return 1
 }
@@ -95,7 +101,7 @@ if is_galera; then sql -e 'SET wsrep_sync_wait = 1; BEGIN; COMMIT'; fi
 # The dump program would wait for a locked table without a limit, so this session meets the lock first.
 probes=$(sql --raw -e "$session SELECT CONCAT('SELECT 1 FROM ', CONVERT($quoted USING utf8mb4), ' LIMIT 0;') $tables AND NOT $external")
 case $(printf '%s\n' "$session $probes" | sql 2>&1) in
-  *'ERROR 1205'*) echo 'a table has been locked for 15 seconds. Back up again after the schema change' >&2; exit 1 ;;
+  *'ERROR 1205'*) echo "a table has been locked for $lock_seconds seconds. Back up again after the schema change" >&2; exit 1 ;;
 esac
 ids_before=$(table_ids)
 schema_before=$(schema "$@")

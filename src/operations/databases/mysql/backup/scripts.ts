@@ -1,4 +1,5 @@
 import type { Command } from '../../backup-profile.ts';
+import { budgeted } from '../../shell/budget.ts';
 import { ROWS, shell } from '../../shell/script.ts';
 import { type Flavor, loginTo } from '../client.ts';
 import tables from './tables.sh?raw' with { type: 'text' };
@@ -15,7 +16,7 @@ export const onFiles = (
   ...scripts: readonly string[]
 ): Command =>
   shell(
-    [`set -e; flavor=${flavor} stage=${stage} LOCATIONS=$1 token=$2`, ROWS, temporaryServer, ...scripts],
+    [`set -e; flavor=${flavor} stage=${stage} LOCATIONS=$1 token=$2`, ROWS, ...budgeted(temporaryServer), ...scripts],
     '{locations}',
     '{token}',
   );

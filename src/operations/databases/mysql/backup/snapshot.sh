@@ -24,7 +24,7 @@ snapshot_sql() {
       # Take the global read lock only if no slow statement is running. The lock would wait for that statement, and
       # would block other clients in the meantime.
       has_no_slow_statement &&
-        echo "SET lock_wait_timeout = 1; FLUSH TABLES WITH READ LOCK; $measured UNLOCK TABLES; SET lock_wait_timeout = DEFAULT; $checked" ;;
+        echo "SET lock_wait_timeout = 1; FLUSH TABLES WITH READ LOCK; $measured UNLOCK TABLES; SET lock_wait_timeout = $lock_seconds; $checked" ;;
   esac
 }
 # Prints the server's counters of account statements, such as GRANT. `record_snapshot` checks that they have not moved.

@@ -28,7 +28,7 @@ case $version in 5.*) lossy_json=$typed_json ;; *) lossy_json="LOCATE('base64:ty
 case $version in *MariaDB*) timeout=max_statement_time ;; *) timeout=max_execution_time ;; esac
 # Overrides the server's defaults that would change or cut short a result.
 session="SET NAMES utf8mb4; SET sql_mode = '', time_zone = '+00:00', group_concat_max_len = 1073741824, sql_select_limit = 18446744073709551615,
-  sql_big_selects = 1, max_sort_length = 8192, net_write_timeout = 86400, wait_timeout = 86400, lock_wait_timeout = 15, $timeout = 0;
+  sql_big_selects = 1, max_sort_length = 8192, net_write_timeout = 86400, wait_timeout = 86400, $timeout = 0;
   SET @typed_json = \"$typed_json\", @lossy_json = \"$lossy_json\";"
 # Succeeds on a member of a Galera cluster. The script ends if the server does not answer.
 is_galera() {

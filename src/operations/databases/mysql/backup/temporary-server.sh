@@ -29,7 +29,10 @@ on_files() {
   exec "$program" --no-defaults --datadir="$datadir" --tmpdir="$work" --lower-case-table-names="$case_names" --innodb-page-size="$page_size" \
     --innodb-data-file-path="$data_file" $options ${owner:+--user="$owner"} "$@" </dev/null >"$work/log" 2>&1
 }
-sql() { "$client" --no-defaults --user="${account:-root}" --socket="$work/socket" --binary-mode --max-allowed-packet=1G --batch --skip-column-names "$@"; }
+sql() {
+  "$client" --no-defaults --user="${account:-root}" --socket="$work/socket" --binary-mode --max-allowed-packet=1G --batch --skip-column-names \
+    --init-command="SET lock_wait_timeout = $lock_seconds, innodb_lock_wait_timeout = $lock_seconds" "$@"
+}
 trap '[ -z "$pid" ] || { kill "$pid"; wait "$pid"; }' EXIT
 start() {
   [ "$gtids" != ON ] || set -- "$@" --gtid-mode=ON --enforce-gtid-consistency=ON

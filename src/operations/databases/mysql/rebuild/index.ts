@@ -1,4 +1,5 @@
 import type { Seeder } from '../../restart/seeder.ts';
+import { FREE_MEMORY } from '../../shell/budget.ts';
 import { assign, ROWS, shell, WATCHDOG } from '../../shell/script.ts';
 import checkValues from '../backup/check-values.sh?raw' with { type: 'text' };
 import harm from '../backup/harm.sh?raw' with { type: 'text' };
@@ -43,7 +44,7 @@ export const seederFor = (flavor: Flavor): Seeder => ({
   sourceVariable: /^(MARIADB|MYSQL)_MASTER_HOST$/,
   save: inServer(flavor, [
     ...[assign('ROWS_SQL', rowsSql), assign('ROWS_SED', rowsSed), header, snapshot, position],
-    ...[WATCHDOG, harm, `save() {\n${dump}}`, save],
+    ...[WATCHDOG, FREE_MEMORY, harm, `save() {\n${dump}}`, save],
   ]),
   load: (format) => onFiles(flavor, 'load', assign('format', format), BEFORE_LOAD, load),
   confirmLoad: shell([ROWS, checkValues, PRINT_POSITION]),

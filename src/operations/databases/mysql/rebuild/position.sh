@@ -14,7 +14,7 @@ begin_at() {
       FROM information_schema.session_status WHERE variable_name LIKE 'BINLOG_SNAPSHOT%') AS place;" ;;
     file-locked) has_no_slow_statement &&
       echo "SET lock_wait_timeout = 1; FLUSH TABLES WITH READ LOCK; START TRANSACTION WITH CONSISTENT SNAPSHOT; $log_status; UNLOCK TABLES;
-        SET lock_wait_timeout = DEFAULT;" ;;
+        SET lock_wait_timeout = $lock_seconds;" ;;
     *) snapshot_sql "$1" ;;
   esac
 }

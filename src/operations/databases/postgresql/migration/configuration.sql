@@ -1,3 +1,5 @@
+-- The session's limits would hide the server's own settings.
+reset all;
 select json_build_object(
   'settings', array(select format('%s = ''%s''', name, replace(replace(setting, '\', '\\'), '''', ''''''))
     from (select lower(name) as name, setting from pg_file_settings where applied and sourcefile !~ 'postgresql\.auto\.conf$'

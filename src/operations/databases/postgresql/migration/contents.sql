@@ -2,6 +2,7 @@
 -- Every table gets a row. :of_extension is the kind of row for what an extension owns and does not register for dumps.
 set timezone = 'UTC'; set datestyle = 'ISO'; set intervalstyle = 'postgres'; set extra_float_digits = 3; set bytea_output = 'hex'; set lc_monetary = 'C';
 set client_encoding = 'UTF8';
+-- Values that may be large are hashed first, because the text of a row takes several times their size.
 -- The columns are sorted, because a dump may reorder inherited ones. If an extension's table has a filter for dumps, the
 -- extension recreates the other rows.
 select format('set local search_path = pg_catalog, %s; select %L, %L, pg_catalog.count(*),
@@ -10,7 +11,9 @@ select format('set local search_path = pg_catalog, %s; select %L, %L, pg_catalog
   kind,
   regexp_replace(format('%s %s.%s%s', case relkind when 'm' then 'materialized view' when 'S' then 'sequence' else 'table' end,
     :'label', c.oid::regclass, ' of extension ' || extname), '[[:cntrl:]]', '?', 'g'),
-  case relkind when 'S' then 'last_value, is_called' else (select string_agg(quote_ident(attname), ',' order by attname) from pg_attribute
+  case relkind when 'S' then 'last_value, is_called' else (select string_agg(format(case
+      when atttypid = 'bytea'::regtype then 'pg_catalog.md5(%I)' when atttypid = any ('{text,varchar,json,jsonb}'::regtype[]) then 'pg_catalog.md5(%I::text)'
+      else '%I' end, attname), ',' order by attname) from pg_attribute
     where attrelid = c.oid and attnum > 0 and not attisdropped and coalesce(to_json(pg_attribute) ->> 'attgenerated', '') = '') end,
   c.oid::regclass, chosen)
 from pg_class c

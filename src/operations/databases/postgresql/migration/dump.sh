@@ -81,7 +81,7 @@ dump() {
     [ "$name $found" != 'postgres 0' ] || continue
     printf '%s\n' "$name" >"$oid.name"
     address=$(uri "$oid")
-    (unset PGCLIENTENCODING && pg_dump -w -Fd -j "$jobs" -Z 1 --no-sync --no-subscriptions -f "$oid" -d "$address")
+    (unset PGCLIENTENCODING && pg_dump -w --lock-wait-timeout="${lock_seconds}s" -Fd -j "$jobs" -Z 1 --no-sync --no-subscriptions -f "$oid" -d "$address")
   done
   set -- *.name
   [ -e "$1" ] || fail 'the server has no database with any data'
