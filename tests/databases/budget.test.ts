@@ -21,7 +21,7 @@ const CLIENT_PAUSE_MS = 5;
 let cluster: Cluster;
 
 beforeAll(async () => {
-  const images = wanted.flatMap((name) => SUBJECTS[name].images?.() ?? []);
+  const images = [...new Set(wanted.map((name) => SUBJECTS[name].images))].flatMap((each) => each?.() ?? []);
   cluster = await startCluster({ images: imagesFile('budget', images) });
 });
 afterAll(async () => {
@@ -128,7 +128,9 @@ describe.for(wanted)('%s', (name) => {
         const { code, stderr } = await startCli([...args, '-n', name, '--kubeconfig', cluster.kubeconfig], {
           timeoutMs: 180_000,
         }).done;
-        expect.soft(statuses, `${step}: ${stderr}`).toContain(code);
+        const isRefused = subject.refusal !== undefined && args[0] === 'backup';
+        if (isRefused) expect.soft(stderr, step).toContain(subject.refusal);
+        else expect.soft(statuses, `${step}: ${stderr}`).toContain(code);
       });
     const backup = ['backup', 'sts/db', join(home, name)];
 
@@ -143,12 +145,14 @@ describe.for(wanted)('%s', (name) => {
     await run('backup beside a schema change', [subject.statusIfLocked ?? 0], ...backup, '--value-checksums');
     await measure('policy', async () => {
       await kube.apply({ apiVersion: 'perdure.dev/v1alpha1', kind: 'DataPolicy', metadata: { name: 'db' }, spec: {} });
-      await until(
-        'the policy has a leader',
-        async () => (await kube.json(['get', 'datapolicy/db'])).status?.members?.[0]?.role,
-      );
+      await until('the policy has a leader, or says why not', async () => {
+        const { status } = await kube.json(['get', 'datapolicy/db']);
+        return subject.refusal ? JSON.stringify(status ?? {}).includes(subject.refusal) : status?.members?.[0]?.role;
+      });
     });
     await run('why', [0, 1, 2], 'why', 'sts/db');
     expect((await kube.json(['get', 'pod/db-0'])).status.containerStatuses[0].restartCount).toBe(0);
+    // The policy's queries would otherwise delay the next subject's client.
+    await kube.ok(['delete', 'datapolicy/db', '--wait=false']);
   });
 });

@@ -170,8 +170,10 @@ describe.skipIf(!kubectl || !hasPostgres)('migrate', { concurrent: true }, () =>
     await inTarget('create table theirs ()');
     await expect(migrate()).rejects.toThrow(/the target is not empty/);
     await inTarget('drop table theirs');
-    await sql('sts/old', "update pg_extension set extname = 'timescaledb'", name);
-    await expect(migrate()).rejects.toThrow(/nothing was changed: .*extension timescaledb/);
+    for (const extension of ['timescaledb', 'pg_cron']) {
+      await sql('sts/old', `update pg_extension set extname = '${extension}'`, name);
+      await expect(migrate()).rejects.toThrow(new RegExp(`nothing was changed: .*extension ${extension}`));
+    }
     await sql('sts/old', "update pg_extension set extname = 'plpgsql'", name);
     const planned = async () =>
       (await perdure(['migrate', 'sts/old', '--to=svc/new', '--dry-run'])).risks.filter((each) =>

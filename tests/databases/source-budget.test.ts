@@ -2,8 +2,12 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { loginTo } from '../../src/operations/databases/mysql/client.ts';
 import { inEachDatabase } from '../../src/operations/databases/postgresql/backup.ts';
+import { psql } from '../../src/operations/databases/postgresql/login.ts';
 import { redisMigration } from '../../src/operations/databases/redis/migration/index.ts';
+import { shell } from '../../src/operations/databases/shell/script.ts';
+import { mariadb } from './values/mysql.ts';
 import { postgresql } from './values/postgresql.ts';
 import { redis } from './values/redis.ts';
 import { Server } from './values/server.ts';
@@ -39,6 +43,21 @@ describe.skipIf(postgresql.programs().includes(null))('PostgreSQL', () => {
     expect(checked.match(/^unchecked.*lock timeout/gm)).toHaveLength(300);
   });
 
+  it('gives up on the lock of a prepared transaction, in the source and in its restored copy', async () => {
+    const [source, copy] = [await Server.create(postgresql), await Server.create(postgresql)];
+    onTestFinished(async () => void (await Promise.all([source.remove(), copy.remove()])));
+    await source.initialize();
+    source.ask('alter system set max_prepared_transactions = 1');
+    await source.stop();
+    await source.start();
+    source.ask("create table held (n int); begin; lock held; prepare transaction 'p'");
+    expect(() => source.run(psql('select count(*) from held'))).toThrow('lock timeout');
+    copy.load(source.backUp());
+    await copy.start();
+    expect(copy.count().filter(({ unread }) => unread)).toMatchObject([{ name: 'postgres.public.held' }]);
+    expect(() => copy.run(commands.query, { query: 'table held' })).toThrow('lock timeout');
+  });
+
   it('replays a log that needs a limit which was raised after the backup', async () => {
     const [source, copy] = [await Server.create(postgresql), await Server.create(postgresql)];
     onTestFinished(async () => void (await Promise.all([source.remove(), copy.remove()])));
@@ -58,6 +77,32 @@ describe.skipIf(postgresql.programs().includes(null))('PostgreSQL', () => {
     copy.run(commands.recover, { locations, term: '1', at: `${at.replace(' ', 'T')}Z` });
     await copy.start();
     expect(copy.ask("commit prepared 'b'; select sum(n) from t").trim()).toBe('3');
+  });
+});
+
+describe.skipIf(mariadb.programs().includes(null))('MariaDB', () => {
+  let server: Server;
+  beforeAll(async () => {
+    server = await Server.create(mariadb);
+    await server.initialize();
+    server.ask('CREATE DATABASE s; CREATE TABLE s.t (id INT PRIMARY KEY, body LONGBLOB)');
+  });
+  afterAll(() => server?.remove());
+
+  it('gives up on the lock of a prepared transaction in any script', () => {
+    server.ask("XA START 'p'; INSERT INTO s.t VALUES (0, ''); XA END 'p'; XA PREPARE 'p'");
+    onTestFinished(() => void server.ask("XA ROLLBACK 'p'"));
+    const run = (query: string) => server.run(shell([...loginTo('mariadb'), 'sql -e "$1"'], query));
+    expect(String(run('SELECT @@lock_wait_timeout, @@innodb_lock_wait_timeout'))).toBe('10\t10\n');
+    expect(() => run('DELETE FROM s.t')).toThrow('Lock wait timeout');
+  });
+
+  it('dumps a value only if the container has the memory for it', () => {
+    const withFree = (mebibytes: number) =>
+      mariadb.commands.save.map((word) => word.replace('room=$(free_memory)', `room=${mebibytes * 2 ** 20}`));
+    server.ask("INSERT INTO s.t VALUES (1, 'a'), (2, REPEAT('a', 10000000))");
+    expect(server.run(withFree(40)).length).toBeGreaterThan(1e7);
+    expect(() => server.run(withFree(30))).toThrow('a value is larger than 8 MiB');
   });
 });
 

@@ -2,8 +2,10 @@ import { randomInt } from 'node:crypto';
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
 import { choosePort } from '../../src/cluster/free-port.ts';
 import { startCli } from './cli.ts';
+import { killedServers } from './kills.ts';
 import { stdoutOf } from './process.ts';
 import { until } from './waiting.ts';
 
@@ -55,8 +57,14 @@ export class Perdure {
     });
   }
 
+  /** Rejects afterwards if a database was killed for its memory. A test that wants that deletes the pod first. */
   async remove(): Promise<void> {
+    // Some tests leave their cluster down or frozen.
+    const killed = await Promise.race([killedServers(this.kubeconfig), pause(10_000, [], { ref: false })]).catch(
+      () => [],
+    );
     await this.command(['reset', '--yes']).catch(() => {});
     rmSync(this.dataDir, { recursive: true, force: true });
+    if (killed.length > 0) throw new Error(`killed for lack of memory: ${killed.join(', ')}`);
   }
 }

@@ -41,6 +41,12 @@ function planned(options: object, entries = {}, settings = {}, isStock = true) {
   };
 }
 
+it('names the trust policy and the add-on that EKS Pod Identity needs', () => {
+  expect(planned({ store: 's3://b' }).grants).toMatch(
+    /pods\.eks\.amazonaws\.com.*sts:TagSession.*eks-pod-identity-agent/,
+  );
+});
+
 it.each([
   ['s3://b', 'AWS_CA_BUNDLE'],
   ['az://c', 'PERDURE_CA_BUNDLE'],

@@ -10,6 +10,23 @@ printf '%s;\\n' 'create user if not exists client' 'grant all on *.* to client' 
 exec /usr/sbin/mariadbd "$@" --log-bin=binlog --binlog-format=ROW --socket=/tmp/mysql.sock --pid-file=/tmp/mysql.pid \
   --max-allowed-packet=64M --init-file=/tmp/init.sql`;
 
+const MONGOD = {
+  limit: '512Mi',
+  hasLog: true,
+  images: () => [mongoImage(MONGODB)],
+  container: {
+    image: `mongo:${MONGODB}`,
+    command: ['mongod', '--dbpath=/data', '--replSet=rs', '--bind_ip_all', '--wiredTigerCacheSizeGB=0.25'],
+    readinessProbe: listens(27017),
+  },
+  client: (host: string) => [mongoPrograms(MONGODB)[2], '--quiet', `--host=${host}`],
+  ping: "db.hello().ok && 'answ' + 'ered'",
+  seed: `rs.initiate({ _id: 'rs', members: [{ _id: 0, host: 'localhost' }] }); while (!db.hello().isWritablePrimary) sleep(100)
+db.files.insertOne({ body: '0123456789'.repeat(1600000) })`,
+  write: 'db.orders.insertOne({})',
+  lock: "var session = db.getMongo().startSession(); session.startTransaction(); session.getDatabase('test').createCollection('events')",
+};
+
 export const SUBJECTS = {
   postgresql: {
     limit: '256Mi',
@@ -53,21 +70,7 @@ EVAL "for i = 1, 500000 do redis.call('XADD', 'events', '*', 'order', i) end" 0`
     write: 'SET order 1',
     lock: 'WATCH order',
   },
-  mongodb: {
-    // mongosh alone takes more than a hundred MiB.
-    limit: '512Mi',
-    hasLog: true,
-    images: () => [mongoImage(MONGODB)],
-    container: {
-      image: `mongo:${MONGODB}`,
-      command: ['mongod', '--dbpath=/data', '--replSet=rs', '--bind_ip_all', '--wiredTigerCacheSizeGB=0.25'],
-      readinessProbe: listens(27017),
-    },
-    client: (host: string) => [mongoPrograms(MONGODB)[2], '--quiet', `--host=${host}`],
-    ping: "db.hello().ok && 'answ' + 'ered'",
-    seed: `rs.initiate({ _id: 'rs', members: [{ _id: 0, host: 'localhost' }] }); while (!db.hello().isWritablePrimary) sleep(100)
-db.files.insertOne({ body: '0123456789'.repeat(1600000) })`,
-    write: 'db.orders.insertOne({})',
-    lock: "var session = db.getMongo().startSession(); session.startTransaction(); session.getDatabase('test').createCollection('events')",
-  },
+  mongodb: MONGOD,
+  // The server starts in this, but mongosh does not fit beside it.
+  'mongodb-least': { ...MONGOD, limit: '256Mi', refusal: 'too little free memory for mongosh' },
 };

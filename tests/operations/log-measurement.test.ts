@@ -1,0 +1,85 @@
+// A log run stores its piece before it measures the source, and does not repeat a measurement that has failed.
+import { expect, it, onTestFinished } from 'vitest';
+import { findBackup } from '../../src/operations/backup/restore/find.ts';
+import { logAfter } from '../../src/operations/backup/stored-log.ts';
+import { backup, backupLog } from '../../src/operations/index.ts';
+import { keyFileWith } from '../rig/backups/keys.ts';
+import { NAMESPACE as namespace } from '../sequences/database.ts';
+import { Process } from '../sequences/process.ts';
+import { Scene } from '../sequences/scene.ts';
+
+/** What happens when a run counts the rows. */
+interface Trouble {
+  readonly isKilled?: boolean;
+  readonly isStalled?: boolean;
+  readonly counts?: string;
+}
+
+/** Runs `play` beside a small database that has a backup. */
+async function withDatabase(keyFile: string | undefined, play): Promise<void> {
+  const scene = await Scene.start(1, { engine: 'postgresql', replicas: 1, hasLog: true });
+  onTestFinished(() => scene.stop());
+  const { store, containers, database, world } = scene;
+  const options = { namespace, name: 'db', store, keyFile };
+  const answer = containers.profileCommand.bind(containers);
+  const begin = store.begin.bind(store);
+  async function run(operation, { isKilled, isStalled, counts }: Trouble = {}) {
+    const process = new Process(scene, { command: 'log' });
+    let isCounted = false;
+    containers.profileCommand = (pod, words, ...rest) => {
+      isCounted ||= words[0] === 'count';
+      if (isCounted && isKilled) process.kill();
+      return (isCounted && counts) || answer(pod, words, ...rest);
+    };
+    store.begin = async (name) => {
+      const draft = await begin(name);
+      const finish = async (text: string): Promise<void> => {
+        await draft.finish(text);
+        if (isStalled) process.hang = { place: 'member' };
+      };
+      return { ...draft, finish };
+    };
+    database.write();
+    await scene.pass(2000);
+    return { ...(await process.run((context) => operation(options, context))), isCounted };
+  }
+  async function pieces() {
+    const { stored } = await findBackup({ backup: { store, name: 'db' }, namespace, keyFile }, world);
+    return (await logAfter(stored, keyFile)).map(({ backup: { status } }) => status);
+  }
+  await world.clock.settle(
+    scene
+      .install()
+      .then(() => run(backup))
+      .then(() => play({ run, pieces, store })),
+  );
+}
+
+it.each([undefined, keyFileWith(0)])('gives a restore the measurement of the last piece, with the key %s', (keyFile) =>
+  withDatabase(keyFile, async ({ run, pieces, store }) => {
+    for (const _ of [1, 2]) expect(await run(backupLog)).toMatchObject({ isCounted: true, result: { warnings: [] } });
+    expect(await pieces()).toMatchObject([{}, { contents: { objects: [{ name: 'rows' }] } }]);
+    const [path, text] = [...store.files].findLast(([each]) => each.endsWith('measurement'));
+    expect(String(text).includes('"rows"')).toBe(keyFile === undefined);
+    store.files.set(path, text.subarray(1));
+    expect((await pieces()).map(({ contents }) => contents)).toEqual([undefined, undefined]);
+  }));
+
+it('has stored its piece if it is killed while it measures, and then leaves the source alone', () =>
+  withDatabase(undefined, async ({ run, pieces }) => {
+    await run(backupLog, { isKilled: true });
+    expect(await pieces()).toHaveLength(1);
+    expect(await run(backupLog)).toMatchObject({ status: 'completed', isCounted: false });
+  }));
+
+it.each([
+  ['stalls', { isStalled: true }, 'it took more than 20 s'],
+  ['meets a lock', { counts: 'rows\t-\t0\tunread\n' }, '1 table could not be read'],
+])('says so if the measurement %s, and tries again only after a backup', (_, trouble, why) =>
+  withDatabase(undefined, async ({ run, pieces }) => {
+    expect((await run(backupLog, trouble)).result.warnings).toEqual([expect.stringContaining(why)]);
+    expect(await pieces()).toHaveLength(1);
+    for (const _ of [1, 2]) expect(await run(backupLog)).toMatchObject({ status: 'completed', isCounted: false });
+    await run(backup);
+    expect(await run(backupLog)).toMatchObject({ isCounted: true });
+  }));
