@@ -100,6 +100,7 @@ describe.skipIf(mariadb.programs().includes(null))('MariaDB', () => {
   it('dumps a value only if the container has the memory for it', () => {
     const withFree = (mebibytes: number) =>
       mariadb.commands.save.map((word) => word.replace('room=$(free_memory)', `room=${mebibytes * 2 ** 20}`));
+    server.ask('SET GLOBAL max_allowed_packet = 16777216');
     server.ask("INSERT INTO s.t VALUES (1, 'a'), (2, REPEAT('a', 10000000))");
     expect(server.run(withFree(40)).length).toBeGreaterThan(1e7);
     expect(() => server.run(withFree(30))).toThrow('a value is larger than 8 MiB');

@@ -10,6 +10,7 @@ printf '%s;\\n' 'create user if not exists client' 'grant all on *.* to client' 
 exec /usr/sbin/mariadbd "$@" --log-bin=binlog --binlog-format=ROW --socket=/tmp/mysql.sock --pid-file=/tmp/mysql.pid \
   --max-allowed-packet=64M --init-file=/tmp/init.sql`;
 
+const NO_ROOM = 'too little free memory for mongosh';
 const MONGOD = {
   limit: '512Mi',
   hasLog: true,
@@ -72,5 +73,7 @@ EVAL "for i = 1, 500000 do redis.call('XADD', 'events', '*', 'order', i) end" 0`
   },
   mongodb: MONGOD,
   // The server starts in this, but mongosh does not fit beside it.
-  'mongodb-least': { ...MONGOD, limit: '256Mi', refusal: 'too little free memory for mongosh' },
+  'mongodb-least': { ...MONGOD, limit: '256Mi', refusal: NO_ROOM },
+  // Here mongosh starts, and is ended while it grows.
+  'mongodb-tight': { ...MONGOD, limit: '352Mi', refusal: NO_ROOM },
 };
