@@ -22,8 +22,9 @@ const MONGOD = {
   },
   client: (host: string) => [mongoPrograms(MONGODB)[2], '--quiet', `--host=${host}`],
   ping: "db.hello().ok && 'answ' + 'ered'",
+  // The document is the largest that the small cache takes.
   seed: `rs.initiate({ _id: 'rs', members: [{ _id: 0, host: 'localhost' }] }); while (!db.hello().isWritablePrimary) sleep(100)
-db.files.insertOne({ body: '0123456789'.repeat(1600000) })`,
+for (let tens = 1600000; db.files.countDocuments() === 0; tens -= 100000) try { db.files.insertOne({ body: '0123456789'.repeat(tens) }) } catch {}`,
   write: 'db.orders.insertOne({})',
   lock: "var session = db.getMongo().startSession(); session.startTransaction(); session.getDatabase('test').createCollection('events')",
 };
