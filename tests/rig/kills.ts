@@ -3,9 +3,10 @@ import { readFileSync } from 'node:fs';
 import { HttpClient } from '../../src/client/http.ts';
 import { parseKubeconfig } from '../../src/client/kubeconfig.ts';
 import { PODS } from '../../src/client/resources.ts';
+import type { Pod } from '../../src/operations/base/observed.ts';
 
 /** The containers of StatefulSets whose present or last run ended for lack of memory. */
-export const killedIn = (pods): string[] =>
+export const killedIn = (pods: readonly Pod[]): string[] =>
   pods
     .filter(({ metadata }) => metadata.ownerReferences?.some(({ kind }) => kind === 'StatefulSet'))
     .flatMap(({ metadata, status }) =>
@@ -16,5 +17,5 @@ export const killedIn = (pods): string[] =>
 
 export async function killedServers(kubeconfig: string): Promise<string[]> {
   const client = new HttpClient(await parseKubeconfig(readFileSync(kubeconfig, 'utf8')));
-  return killedIn((await client.list(PODS)).items);
+  return killedIn((await client.list<Pod>(PODS)).items);
 }
