@@ -1,181 +1,104 @@
-// Cuts the power or the network of a Redis Cluster's masters while a rebalancing moves keys between them.
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { connectFaults } from '../../src/cluster/faults/remote.ts';
-import { type Cluster, kubectl, startCluster } from '../rig/cluster.ts';
-import type { Kube } from '../rig/kubectl.ts';
-import { eventually, retry, until } from '../rig/waiting.ts';
+import { join } from 'node:path';
+import { expect } from 'vitest';
+import { startClient } from '../rig/install.ts';
+import { describeFaults, type Move } from '../rig/trials/fault-trial.ts';
+import type { TrialSet } from '../rig/trials/trial-set.ts';
+import { retry, until } from '../rig/waiting.ts';
 
-const ROUNDS = Number(process.env.PERDURE_ROUNDS ?? 2);
-/** The lowest slots, which move first. Each fault uses up at least one. */
-const SLOTS = 7;
-const KEYS = 15_000;
-const PASSWORD = 'a "quoted" one';
-const PLACE = 'test.perdure.dev/new-pods';
-const TAG = `local tag = 0 while redis.call('CLUSTER', 'KEYSLOT', tag) ~= tonumber(ARGV[1]) do tag = tag + 1 end`;
-const FILL = `for n = 1, ${KEYS} do redis.call('SET', KEYS[1] .. ' ' .. n, n) end`;
-const COUNT = `local found = 0 for n = 1, ${KEYS} do
-  if redis.call('GET', KEYS[1] .. ' ' .. n) == tostring(n) then found = found + 1 end end return found`;
+/** Each group has keys in all slots, and as many in a single slot. */
+const GROUPS = 64;
+const KEYS = 1500;
+const ADDED = ['db-6', 'db-7'];
 
-const server = {
-  name: 'db',
-  image: 'redis:7.0',
-  command: `redis-server --dir /data --protected-mode no --appendonly yes --cluster-enabled yes
-    --repl-diskless-sync-delay 0 --requirepass $(REDISCLI_AUTH) --masterauth $(REDISCLI_AUTH)`.split(/\s+/),
-  env: [{ name: 'REDISCLI_AUTH', value: PASSWORD }],
-  readinessProbe: { tcpSocket: { port: 6379 }, periodSeconds: 2 },
-  volumeMounts: [{ name: 'data', mountPath: '/data' }],
-};
-/** A power cut can leave an end of the append-only file that Redis refuses to load. */
-const checker = {
-  name: 'check-aof',
-  image: server.image,
-  command: [
-    'sh',
-    '-c',
-    'for f in /data/appendonlydir/*.incr.aof; do [ ! -s $f ] || echo y | redis-check-aof --fix $f; done',
-  ],
-  volumeMounts: server.volumeMounts,
-};
-const SET = {
-  apiVersion: 'apps/v1',
-  kind: 'StatefulSet',
-  metadata: { name: 'db' },
-  spec: {
-    serviceName: 'db',
-    replicas: 6,
-    podManagementPolicy: 'Parallel',
-    selector: { matchLabels: { app: 'db' } },
-    template: {
-      metadata: { labels: { app: 'db' } },
-      spec: {
-        terminationGracePeriodSeconds: 2,
-        nodeSelector: { [PLACE]: 'here' },
-        securityContext: { runAsUser: 999, runAsGroup: 999, fsGroup: 999 },
-        initContainers: [checker],
-        containers: [server],
-      },
-    },
-    volumeClaimTemplates: [
-      {
-        metadata: { name: 'data' },
-        spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '100Mi' } } },
-      },
-    ],
-  },
-};
-const POLICY = {
-  apiVersion: 'perdure.dev/v1alpha1',
-  kind: 'DataPolicy',
-  metadata: { name: 'db' },
-  spec: { scaleUp: { join: true, rebalance: true, selfJoinSeconds: 0 } },
-};
+/** Runs Lua for each key. A master refuses the keys of the others. */
+const forEachKey = (body: string): string => `local found = 0 for n = 1, ${KEYS} do
+  for _, key in ipairs({'{' .. ARGV[1] .. '} ' .. n, ARGV[1] .. ' ' .. n}) do ${body} end end return found`;
+const FILL = forEachKey(`redis.pcall('SET', key, n)`);
+const COUNT = forEachKey(`if redis.pcall('GET', key) == tostring(n) then found = found + 1 end`);
+/** These keys expire or are deleted during the moves, which must not stop for that. */
+const FILL_DOOMED = `for n = 1, 200 do local id = ARGV[1] * 200 + n
+  redis.pcall('SET', 'expiring' .. id, n, 'PX', id * 150) redis.pcall('SET', 'deleted' .. id, n) end`;
+const DELETE = 'shuf -i 200-13000 | while read n; do echo DEL deleted$n; sleep 0.2; done | redis-cli -c -h db';
 
-let cluster: Cluster;
+const cli = (t: TrialSet, pod: string, ...words: string[]) => t.exec(pod, ['redis-cli', ...words]);
+const names = async (t: TrialSet): Promise<string[]> => (await t.pods()).map(({ metadata }) => metadata.name);
 
-const cli = async (kube: Kube, pod: string, ...words: string[]): Promise<string> =>
-  (await kube.ok(['exec', pod, '--', 'redis-cli', ...words], { timeoutMs: 30_000 })).trim();
-const podsOf = async (kube: Kube) => (await kube.json(['get', 'pods'])).items;
-
-/** How many of the lowest slots the new shard has. Their first owner has those up to 5460. */
-async function movedSlots(kube: Kube): Promise<number> {
-  const [, last = '0'] = /connected 0(?:-(\d+))?\b/.exec(await cli(kube, 'db-1', 'CLUSTER', 'NODES'));
-  return last === '5460' ? 0 : Number(last) + 1;
+/** The sum of a script's results for all groups on all masters. */
+async function onMasters(t: TrialSet, lua: string): Promise<number> {
+  const script = `[ "$(redis-cli ROLE | head -n 1)" != master ] || for group in $(seq ${GROUPS}); do redis-cli EVAL "$0" 0 $group; done`;
+  let sum = 0;
+  for (const pod of await names(t))
+    for (const line of (await t.exec(pod, ['sh', '-c', script, lua])).split('\n')) sum += Number(line);
+  return sum;
 }
 
-/** Scales the StatefulSet, with its new pods on one node. */
-async function grow(kube: Kube, replicas: number, node: number): Promise<void> {
-  const { items } = await kube.json(['get', 'nodes']);
-  await kube.ok(['label', 'nodes', '--all', `${PLACE}-`]);
-  await kube.ok(['label', 'node', items[node].metadata.name, `${PLACE}=here`]);
-  await kube.apply({ ...SET, spec: { ...SET.spec, replicas } });
-  await kube.ok(['wait', 'sts/db', `--for=jsonpath={.status.readyReplicas}=${replicas}`, '--timeout=200s']);
-}
-
-/** Starts three shards, and adds a fourth whose members each have a node of their own. Returns the slots' hash tags. */
-async function startRebalancing(kube: Kube): Promise<readonly string[]> {
-  await kube.ok(['create', 'namespace', kube.namespace]);
-  await grow(kube, 6, 0);
-  const addresses = (await podsOf(kube)).map(({ status }) => `${status.podIP}:6379`);
-  await cli(kube, 'db-0', '--cluster', 'create', ...addresses, '--cluster-replicas', '1', '--cluster-yes');
-  await kube.apply(POLICY);
-  await kube.ok(['wait', 'datapolicy/db', '--for=condition=Healthy', '--timeout=200s']);
-  const tags: string[] = [];
-  for (let slot = 0; slot < SLOTS; slot++) {
-    tags.push(`{${await cli(kube, 'db-0', 'EVAL', `${TAG} return tag`, '0', `${slot}`)}}`);
-    expect(await cli(kube, 'db-0', 'EVAL', FILL, '1', tags[slot])).toBe('');
-  }
-  await grow(kube, 7, 1);
-  await grow(kube, 8, 2);
-  return tags;
-}
-
-/** Prints the new shard's view once it imports a slot from $1 to $2, or has the last of them. */
-const AWAIT_MOVE = `for _ in $(seq 300); do
-  for host in $3; do
-    redis-cli -h $host cluster nodes >/data/view
-    grep myself /data/view | grep -Eq "\\[[$1-$2]-<-|connected 0-([$2-9]|[0-9][0-9])" && exec cat /data/view
+/** Prints the view of an added member as soon as it has an open slot other than $0. */
+const AWAIT_MOVE = String.raw`for _ in $(seq 30); do
+  for host; do
+    view=$(timeout 2 redis-cli -h $host CLUSTER NODES)
+    if echo "$view" | grep 'myself.*\[' | grep -qv "\[$0-"; then echo "$view"; exit; fi
   done
   sleep 0.1
-done; exit 1`;
+done`;
 
-/** The next move of a full slot. Undefined once all have moved. */
-async function nextMove(kube: Kube, first: number) {
-  if (first === SLOTS) return undefined;
-  return retry('a slot moves', async () => {
-    const pods = await podsOf(kube);
-    const hosts = pods.slice(6).map(({ status }) => status.podIP);
-    const script = ['sh', '-c', AWAIT_MOVE, '-', `${first}`, `${SLOTS - 1}`, hosts.join(' ')];
-    const lines = (await kube.ok(['exec', 'db-1', '--', ...script])).split('\n');
-    const podIn = (line: string) => pods.find(({ status }) => line.includes(` ${status.podIP}:`));
-    const own = lines.find((line) => line.includes('myself'));
-    const [, slot, source] = /\[(\d+)-<-(\w+)\]/.exec(own) ?? [];
-    if (slot === undefined || Number(slot) >= SLOTS) return undefined;
-    return { slot: Number(slot), to: podIn(own), from: podIn(lines.find((line) => line.startsWith(source))) };
-  });
+async function moving(t: TrialSet, last: Move | undefined): Promise<Move | undefined> {
+  const pods = await t.pods();
+  const hosts = pods
+    .filter(({ metadata }) => ADDED.includes(metadata.name))
+    .flatMap(({ status }) => status.podIP ?? []);
+  const lines = (await t.exec('db-0', ['sh', '-c', AWAIT_MOVE, last?.what ?? 'none', ...hosts])).split('\n');
+  const own = lines.find((line) => line.includes('myself'));
+  const [, what, arrow, id] = /\[(\d+)-([<>])-(\w+)\]/.exec(own) ?? [];
+  if (what === undefined) return undefined;
+  const podIn = (line: string) => pods.find(({ status }) => line.includes(` ${status.podIP}:`)).metadata.name;
+  const other = podIn(lines.find((line) => line.startsWith(id)));
+  return arrow === '>' ? { from: podIn(own), to: other, what } : { from: other, to: podIn(own), what };
 }
 
-const FAULTS = {
-  'power cut': ({ to }) => ({ kind: 'power-off', target: { nodes: [to.spec.nodeName] } }),
-  partition({ from, to }, round: number) {
-    const { namespace, name } = (round % 2 === 0 ? to : from).metadata;
-    return { kind: 'partition', target: { pods: [`${namespace}/${name}`] } };
+async function expectData(t: TrialSet) {
+  for (const pod of await names(t)) expect(await cli(t, pod, 'CLUSTER', 'INFO')).toContain('cluster_state:ok');
+  expect(await onMasters(t, COUNT)).toBe(2 * GROUPS * KEYS);
+}
+
+const EVICT_FIRST_KEYS = `until [ "$(redis-cli DBSIZE)" -gt 100 ]; do sleep 0.05; done
+redis-cli CONFIG SET maxmemory-policy allkeys-random maxmemory $(redis-cli INFO memory | sed -n 's/^used_memory:\\([0-9]*\\).*/\\1/p')`;
+
+async function stopsAtShortfall(t: TrialSet) {
+  await t.kube.ok(['delete', 'pod', 'deleter', '--grace-period=1']);
+  await t.scale(8);
+  await Promise.all(ADDED.map((pod) => retry(`${pod} evicts`, () => t.exec(pod, ['sh', '-c', EVICT_FIRST_KEYS]))));
+  const { params } = await until('the move stops', async () => {
+    const { phase, scaleUp } = await t.status();
+    return phase === 'Held' && scaleUp.action.progress.reason === 'MovedKeysMissing' && scaleUp.action.progress;
+  });
+  expect(await onMasters(t, COUNT)).toBeLessThan(2 * GROUPS * KEYS);
+  for (const pod of ADDED) await cli(t, pod, 'CONFIG', 'SET', 'maxmemory', '0');
+  await t.exec(params.member, ['touch', `${params.path}/put-back`]);
+  await t.settled();
+  await expectData(t);
+}
+
+describeFaults({
+  profile: 'redis-cluster',
+  name: 'db',
+  manifests: [join(import.meta.dirname, 'faults/redis-cluster.yaml')],
+  images: [],
+  sizes: [6, 8],
+  members: 8,
+  directions: ['up', 'down'],
+  async prepare(t) {
+    const pods = await t.pods();
+    const addresses = pods.map(({ status }) => `${status.podIP}:6379`);
+    await cli(t, 'db-0', '--cluster', 'create', ...addresses, '--cluster-replicas', '1', '--cluster-yes');
+    await t.settled();
+    await onMasters(t, FILL);
+    await onMasters(t, FILL_DOOMED);
+    const { image, env } = pods[0].spec.containers[0];
+    const containers = [{ name: 'deleter', image, env, command: ['sh', '-c', DELETE] }];
+    await startClient(t.kube, { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'deleter' }, spec: { containers } });
   },
-};
-
-describe.skipIf(!kubectl)('a rebalancing of a Redis Cluster', () => {
-  beforeAll(async () => {
-    cluster = await startCluster();
-  });
-  afterAll(() => cluster?.remove());
-
-  it.for(Object.keys(FAULTS))('loses no key in a %s, and goes on by itself', {
-    timeout: ROUNDS * 600_000,
-  }, async (name) => {
-    const faults = connectFaults(cluster.dataDir);
-    for (let round = 0; round < ROUNDS; ) {
-      const kube = cluster.kube.in(`${name.replace(' ', '-')}-${crypto.randomUUID().slice(0, 8)}`);
-      const tags = await startRebalancing(kube);
-      let move = await nextMove(kube, 0);
-      while (move !== undefined && round < ROUNDS) {
-        const { slot, from, to } = move;
-        const fault = await faults.inject(FAULTS[name](move, round));
-        expect(fault.status).toBe('injected');
-        const isFailing = async () => /\bfail\b/.test(await cli(kube, 'db-1', 'CLUSTER', 'NODES'));
-        if (name === 'partition') await until('the cluster has noticed', isFailing);
-        const hasMoved = async () => (await movedSlots(kube)) > slot;
-        if (name === 'power cut' && round % 2 === 1) await until('the replica has the slot', hasMoved);
-        await faults.heal(fault.id);
-        console.log(`${name} ${++round}: slot ${slot}, from ${from.metadata.name} to ${to.metadata.name}`);
-        move = round < ROUNDS ? await nextMove(kube, slot + 1) : undefined;
-      }
-      await eventually(async () => {
-        expect(await movedSlots(kube)).toBeGreaterThan(SLOTS);
-        for (const tag of tags) expect(await cli(kube, 'db-1', '-c', 'EVAL', COUNT, '1', tag)).toBe(`${KEYS}`);
-        for (const { metadata } of await podsOf(kube))
-          expect(await cli(kube, metadata.name, 'CLUSTER', 'INFO')).toContain('cluster_state:ok');
-      });
-      console.log(`${name}: all ${SLOTS * KEYS} keys can be read after ${round} rounds`);
-      await kube.ok(['delete', 'namespace', kube.namespace]);
-    }
-  });
+  moving,
+  hasNoticed: async (t, _, witness) => /\bfail\b(?!\?)/.test(await cli(t, witness, 'CLUSTER', 'NODES')),
+  expectData,
+  extra: { 'stops when a batch has lost keys, and puts them back on request': stopsAtShortfall },
 });

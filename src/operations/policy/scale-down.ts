@@ -21,6 +21,13 @@ import { allMembers, isStopped } from './sets.ts';
 import { leadersOf, type PolicySnapshot, reportOf, whyUnhealthy } from './snapshot.ts';
 import { leaveGate } from './verdict-gates.ts';
 
+/** A member whose pod does not run has no report, so the others speak for it. */
+function isInterrupted(name: string, snapshot: PolicySnapshot): boolean {
+  const own = reportOf(name, snapshot);
+  const reports = own === undefined ? (snapshot.data?.members ?? []) : [own];
+  return reports.some(({ interrupted }) => interrupted === true);
+}
+
 /**
  * The next step of a scale-down: the highest ordinal is removed once the remaining members have all its data. Null if there is
  * nothing to remove, or if the database is scaled to 0, which only stops it and keeps its volumes.
@@ -36,8 +43,12 @@ export function scaleDown(snapshot: PolicySnapshot, state: PermitState, given: D
   const name = pod.metadata.name ?? '';
   const waiting = awaitAction({ pod, action: 'drain' }, snapshot, given);
   if (waiting !== null) return waiting;
+  // Continue an interrupted drain (moving data off the member) even if the gate is closed, or another member has yet to
+  // recover. The interruption may be the reason why the database is unhealthy, and only the drain can repair that.
+  const mustRepair = given.action?.name === 'drain' && isInterrupted(name, snapshot);
+  const repair = mustRepair && { step: true };
   if (state.permit !== undefined && state.permit.member !== name)
-    return { ...given, phase: 'Updating', why: about(name, queued(name, 'Remove', state.waitingFor)) };
+    return { ...given, ...repair, phase: 'Updating', why: about(name, queued(name, 'Remove', state.waitingFor)) };
   const why = about(name, progress.RemovingMember({ member: name }));
   const removing: Decision = { ...given, phase: 'Updating', why };
   if (isTerminating(pod)) return { ...removing, permit: permit ?? permitFor(name, pod, 'Leave', snapshot) };
@@ -61,13 +72,10 @@ export function scaleDown(snapshot: PolicySnapshot, state: PermitState, given: D
       events: [...base.events, about(name, progress.RemovalOverridden({ member: name }))],
     };
   const closed = removalGate(pod, snapshot);
-  // Continue an interrupted drain (moving data off the member) even if the gate is closed. The interruption may be the
-  // reason why the database is unhealthy, and only continuing the drain can repair that.
-  const mustRepair = base.action?.name === 'drain' && reportOf(name, snapshot)?.interrupted === true;
   if (closed === null) return drain(name, snapshot, base) ?? removeVoter(name, snapshot, unapproved) ?? approved;
   return isSwitchover(closed)
     ? switchingOver(closed, base)
-    : held(name, 'Remove', closed, snapshot, { ...base, ...(mustRepair && { step: true }) });
+    : held(name, 'Remove', closed, snapshot, { ...base, ...repair });
 }
 
 /**

@@ -82,6 +82,7 @@ export const imageOf = (match: string, program: string | null, fields: object = 
 
 export async function startTrial(
   trial: Pick<Trial, 'profile' | 'name' | 'set' | 'manifests' | 'images' | 'adapt' | 'beforeApply' | 'excuses'>,
+  flags: readonly string[] = [],
 ): Promise<TrialSet> {
   const { profile, name = profile, set = name, manifests = [join(root, 'examples', name, `${name}.yaml`)] } = trial;
   const images = imagesFile(`trial-${name}`, trial.images);
@@ -91,7 +92,7 @@ export async function startTrial(
       object.spec = { ...object.spec, observeSeconds: 2, rollout: { ...object.spec?.rollout, soakSeconds: 2 } };
     trial.adapt?.(object);
   }
-  const cluster = await startCluster({ images, excuses: trial.excuses });
+  const cluster = await startCluster({ images, excuses: trial.excuses, flags });
   try {
     await trial.beforeApply?.(cluster);
     await install(cluster.kube, items, trial.excuses);

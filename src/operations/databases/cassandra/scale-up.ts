@@ -28,6 +28,8 @@ const counts: ScaleUpDriver['counts'] = async (session, name) => {
 const join: ScaleUpAction = async (session, task) => {
   const { cluster, member } = await subjectOf(session, task);
   if (member === undefined) return waitingFor(joining.NewMemberNotRunning({ member: task.member }));
+  // A node whose streams have failed keeps running, and never tries again by itself.
+  if (member.mode === 'JOINING_FAILED') await begin(session, peerNamed(session, task.member)!, 'bootstrap', 'resume');
   if (member.mode !== 'NORMAL') return waitingFor(WHY.CassandraStarting({ mode: member.mode }));
   const why = whyUnhealthy(member, cluster);
   return why === null ? DONE : waitingFor(why);

@@ -1,15 +1,19 @@
 import type { Reason } from '../../base/reason.ts';
 import type { Action, Step, Task } from '../driver.ts';
+import { nameOf } from './answers.ts';
 import { Client, INPUT_FILE } from './client.ts';
 import {
   decodeLedger,
   encodeLedger,
+  isDoubled,
   isMoving,
   type Move,
   movesAway,
+  movesOnlyReplica,
   planDrain,
   planReturn,
   reassignment,
+  recordedMove,
   reversed,
   whyNoSpace,
   withMoves,
@@ -51,6 +55,13 @@ export async function reassign(client: Client, mode: readonly string[], moves: r
   await client.run('reassign-partitions', [...mode, '--reassignment-json-file', INPUT_FILE], reassignment(moves));
 }
 
+/** Submits the next reassignment of each move. A doubled replica is dropped only once the other is in sync and on disk. */
+export async function execute(client: Client, moves: readonly Move[], options: readonly string[] = []): Promise<void> {
+  const ready = moves.filter((move) => !isDoubled(move) || move.partition.inSync.includes(move.to));
+  for (const id of new Set(ready.filter(isDoubled).map(({ to }) => to))) await client.flush(id);
+  await reassign(client, ['--execute', '--additional', ...options], ready);
+}
+
 /**
  * Starts partition moves from `waiting`, until `IN_FLIGHT` moves are in progress. No move starts unless the target
  * brokers have space for all moves in `running` and `waiting`.
@@ -59,7 +70,7 @@ async function advance({ client }: Subject, waiting: readonly Move[], running: r
   const next = waiting.slice(0, Math.max(0, IN_FLIGHT - running.length));
   const why = next.length === 0 ? null : whyNoSpace([...running, ...waiting], await client.space());
   if (why !== null) return blocked(why);
-  await reassign(client, ['--execute', '--additional'], next);
+  await execute(client, next);
   return moving(waiting.length + running.length);
 }
 
@@ -83,7 +94,12 @@ async function evacuate(subject: Subject, state: string | undefined): Promise<St
   const recorded = encodeLedger(withMoves(ledger, plan.moves));
   const isRecorded = plan.moves.length === 0 || recorded === state;
   if (!isRecorded) return { ...moving(held), state: recorded };
-  const step = await advance(subject, plan.moves, movesAway(id, cluster.partitions));
+  // Without its record, a doubled replica could not be told from a partition that has two.
+  const isUntraceable = (move: Move): boolean =>
+    movesOnlyReplica(move) && recordedMove(id, move.partition, ledger) === undefined;
+  const untraceable = plan.moves.find(isUntraceable);
+  if (untraceable !== undefined) return blocked(WHY.KafkaOnlyReplica({ partition: nameOf(untraceable.partition) }));
+  const step = await advance(subject, plan.moves, movesAway(id, cluster.partitions, ledger));
   return step.blocked ? step : moving(held);
 }
 
@@ -136,11 +152,12 @@ export const cancelDrain: Action = onNode(
   async (subject, task) => {
     const { client, cluster, id } = subject;
     if (task.state === undefined) return DONE;
-    const away = movesAway(id, cluster.partitions);
-    await reassign(client, ['--execute', '--additional'], away.map(reversed));
+    const ledger = decodeLedger(ledgerOf(task));
+    const away = movesAway(id, cluster.partitions, ledger);
+    await execute(client, away.map(reversed));
     if (away.length > 0) return moving(away.length);
 
-    const waiting = planReturn(id, cluster.partitions, decodeLedger(ledgerOf(task)));
+    const waiting = planReturn(id, cluster.partitions, ledger);
     const running = cluster.partitions
       .filter(({ adding }) => adding.includes(id))
       .map((partition) => ({ partition, from: partition.removing[0] ?? id, to: id }));

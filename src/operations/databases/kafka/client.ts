@@ -1,4 +1,5 @@
 import { askAny, type Peer, type Session } from '../driver.ts';
+import { flushVolumes } from '../flush-volumes.ts';
 import { CREDENTIALS, JAVA, shell } from '../shell/script.ts';
 import {
   type Node,
@@ -123,6 +124,12 @@ export class Client {
 
   async format(): Promise<string | null> {
     return this.usesZooKeeper ? null : parseFormat(await this.run('features', ['describe']));
+  }
+
+  async flush(id: number): Promise<void> {
+    const [member] = this.members((each) => each.id === id);
+    if (member === undefined) throw new Error(`broker ${id} does not respond`);
+    await flushVolumes(this.#session, member);
   }
 
   /** Returns each broker's disk space, keyed by broker ID. */

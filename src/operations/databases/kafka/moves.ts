@@ -12,14 +12,38 @@ export interface Move {
 
 export const isMoving = ({ adding, removing }: Partition): boolean => adding.length + removing.length > 0;
 
+/**
+ * Kafka deletes the old replica as soon as the new one has the records in its page cache. So a partition's only replica
+ * moves in two reassignments: the first adds the new replica, and the second drops the old one once that is on disk.
+ */
+export const movesOnlyReplica = ({ partition: { replicas }, from }: Move): boolean =>
+  replicas.length === 1 && replicas[0] === from;
+
+/** Whether the first of those reassignments has begun or ended, and the second is still to come. */
+export const isDoubled = ({ partition: { replicas }, from, to }: Move): boolean =>
+  replicas.length === 2 && from !== to && replicas.includes(from) && replicas.includes(to);
+
+/** Whether the move has a reassignment left, and none is running. */
+export function canStart(move: Move): boolean {
+  const { partition, from, to } = move;
+  const isAtSource = partition.replicas.includes(from) && !partition.replicas.includes(to);
+  return !isMoving(partition) && (isAtSource || isDoubled(move));
+}
+
+function replicasAfter(move: Move): readonly number[] {
+  const { partition, from, to } = move;
+  if (movesOnlyReplica(move)) return [from, to];
+  return isDoubled(move) ? [to] : partition.replicas.map((id) => (id === from ? to : id));
+}
+
 /** The input of `kafka-reassign-partitions.sh`. */
 export const reassignment = (moves: readonly Move[]): string =>
   JSON.stringify({
     version: 1,
-    partitions: moves.map(({ partition: { topic, index, replicas }, from, to }) => ({
-      topic,
-      partition: index,
-      replicas: replicas.map((id) => (id === from ? to : id)),
+    partitions: moves.map((move) => ({
+      topic: move.partition.topic,
+      partition: move.partition.index,
+      replicas: replicasAfter(move),
     })),
   });
 
@@ -71,6 +95,11 @@ export function decodeLedger(text = ''): Ledger {
 export const withMoves = (ledger: Ledger, moves: readonly Move[]): Ledger =>
   new Map([...ledger, ...moves.map(({ partition, to }) => [keyOf(partition), to] as const)]);
 
+export function recordedMove(from: number, partition: Partition, ledger: Ledger): Move | undefined {
+  const to = ledger.get(keyOf(partition));
+  return to === undefined ? undefined : { partition, from, to };
+}
+
 export interface Brokers {
   /** The brokers that remain and can take replicas. */
   readonly targets: readonly Node[];
@@ -92,6 +121,11 @@ export function planDrain(
   for (const partition of partitions.filter((each) => each.replicas.includes(from) && !isMoving(each))) {
     const name = nameOf(partition);
     const { replicas } = partition;
+    const begun = recordedMove(from, partition, ledger);
+    if (begun !== undefined && isDoubled(begun)) {
+      moves.push(begun);
+      continue;
+    }
     const free = targets.filter(({ id }) => !replicas.includes(id));
     if (free.length === 0)
       return {
@@ -132,21 +166,29 @@ export function whyNoSpace(moves: readonly Move[], space: ReadonlyMap<number, Sp
   return null;
 }
 
-/** The reassignments in progress that take a replica off this broker. */
-export const movesAway = (from: number, partitions: readonly Partition[]): readonly Move[] =>
-  partitions
-    .filter(({ removing }) => removing.includes(from))
-    .flatMap((partition) => partition.adding.slice(0, 1).map((to) => ({ partition, from, to })));
+/** The reassignments in progress that take a replica off this broker, or double its only replica for that. */
+export const movesAway = (
+  from: number,
+  partitions: readonly Partition[],
+  ledger: Ledger = new Map(),
+): readonly Move[] =>
+  partitions.flatMap((partition) => {
+    const [to] = partition.adding;
+    if (to === undefined) return [];
+    const move = { partition, from, to };
+    const isDoubling = isDoubled(move) && ledger.get(keyOf(partition)) === to;
+    return partition.removing.includes(from) || isDoubling ? [move] : [];
+  });
 
 /**
  * Builds the opposite of a move in progress. Submitting the result cancels the move. Kafka's `--cancel` is not used,
  * because it would leave the original replica last in the leader preference order.
  */
-export const reversed = ({ partition, from, to }: Move): Move => ({
-  partition: { ...partition, replicas: partition.replicas.filter((id) => id !== from) },
-  from: to,
-  to: from,
-});
+export function reversed(move: Move): Move {
+  const { partition, from, to } = move;
+  const replicas = isDoubled(move) ? partition.replicas : partition.replicas.filter((id) => id !== from);
+  return { partition: { ...partition, replicas }, from: to, to: from };
+}
 
 /**
  * Plans the moves that return the recorded replicas to their original broker. A replica that has moved again since the
@@ -155,6 +197,5 @@ export const reversed = ({ partition, from, to }: Move): Move => ({
 export const planReturn = (to: number, partitions: readonly Partition[], ledger: Ledger): readonly Move[] =>
   partitions.flatMap((partition) => {
     const from = ledger.get(keyOf(partition));
-    const isAway = from !== undefined && partition.replicas.includes(from) && !partition.replicas.includes(to);
-    return isAway && !isMoving(partition) ? [{ partition, from, to }] : [];
+    return from === undefined ? [] : [{ partition, from, to }].filter(canStart);
   });

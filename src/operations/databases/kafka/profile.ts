@@ -19,7 +19,13 @@ const observe: Driver['observe'] = async (session) => {
     if (cluster instanceof Error) {
       const unknown = unless(whyQueryFailed([...client.nodes.values()], cluster.message));
       reports[name] = { ...ownReport(node), healthy: unknown, mayStop: unknown, mayLeave: unknown };
-    } else reports[name] = { ...reportOf(node, cluster), format };
+    } else {
+      const report = reportOf(node, cluster);
+      const stays = session.members.some((member) => member.name === name && !member.leaving);
+      // The throttles of a rebalancing also slow a replica that is catching up, and only its next step removes them.
+      const mayBeThrottled = stays && report.healthy?.why?.reason === 'KafkaOutOfSync';
+      reports[name] = { ...report, format, ...(mayBeThrottled && { interrupted: true }) };
+    }
   }
   const leaving = cluster instanceof Error ? {} : { mayLeave: unless(whyUnknownStays(cluster)) };
   for (const name of session.absent) reports[name] = leaving;

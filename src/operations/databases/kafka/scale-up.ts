@@ -8,11 +8,11 @@ import {
   type ScaleUpDriver,
   waitingFor,
 } from '../scale-up-driver.ts';
-import { electPreferred, reassign } from './actions.ts';
+import { electPreferred, execute, reassign } from './actions.ts';
 import type { Partition } from './answers.ts';
 import { planBalance } from './balance.ts';
 import { Client } from './client.ts';
-import { isMoving, type Move, reversed, whyNoSpace } from './moves.ts';
+import { canStart, isDoubled, isMoving, type Move, reversed, whyNoSpace } from './moves.ts';
 import { KAFKA_REASONS as WHY } from './reasons.ts';
 import { type Cluster, isCaughtUp, replicaOf, whyItStays, whyUnhealthy, whyUnknownStays } from './verdicts.ts';
 
@@ -58,8 +58,6 @@ function movesIn(state: string | undefined, { partitions }: Cluster): readonly M
 
 const hasBatch = (state: string | undefined): boolean => state !== undefined && state !== '';
 const isRunning = ({ partition, to }: Move): boolean => partition.adding.includes(to);
-const canStart = ({ partition, from, to }: Move): boolean =>
-  !isMoving(partition) && partition.replicas.includes(from) && !partition.replicas.includes(to);
 
 const THROTTLE = /^\s*(leader|follower)\.replication\.throttled\.rate=/m;
 const isThrottled = async (client: Client): Promise<boolean> =>
@@ -84,14 +82,18 @@ async function endBatch(client: Client, moves: readonly Move[], { partitions }: 
 const rebalance: ScaleUpAction = async (session, { newMembers, state, bytesPerSecond }) => {
   const client = await Client.of(session);
   const cluster = await client.cluster();
+  // While a broker is out of sync, the only step is to remove the throttles of a batch, which may be what keeps it so.
+  const [unhealthy = null] = [...client.nodes.values()].flatMap((node) => whyUnhealthy(node, cluster) ?? []);
   if (hasBatch(state)) {
     const moves = movesIn(state, cluster);
     const [running, waiting] = [moves.filter(isRunning), moves.filter(canStart)];
     if (running.length + waiting.length === 0) return endBatch(client, moves, cluster);
-    await reassign(client, ['--execute', '--additional', '--throttle', `${bytesPerSecond}`], waiting);
+    if (unhealthy !== null) return waitingFor(unhealthy);
+    await execute(client, waiting, ['--throttle', `${bytesPerSecond}`]);
     const count = running.length + waiting.length;
     return { ...waitingFor(WHY.KafkaMovingPartitions({ count })), remaining: count };
   }
+  if (unhealthy !== null) return waitingFor(unhealthy);
   if (client.missing.length > 0) throw new Error(`${client.missing[0]} does not respond`);
   if (cluster.partitions.some(isMoving)) return blockedBy(WHY.KafkaOtherReassignment({}));
   const nodes = [...client.nodes].filter(([, node]) => node.isBroker);
@@ -115,9 +117,9 @@ const cancelRebalance: ScaleUpAction = async (session, { state }) => {
   const client = await Client.of(session);
   const cluster = await client.cluster();
   const moves = movesIn(state, cluster);
-  const running = moves.filter(isRunning);
+  const running = moves.filter((move) => isRunning(move) || isDoubled(move));
   if (running.length === 0) return endBatch(client, moves, cluster);
-  await reassign(client, ['--execute', '--additional'], running.map(reversed));
+  await execute(client, running.map(reversed));
   return waitingFor(WHY.KafkaMovingPartitions({ count: running.length }));
 };
 

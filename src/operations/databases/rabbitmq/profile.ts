@@ -1,5 +1,6 @@
 import { unless } from '../../base/member-facts.ts';
 import { type Action, askAny, askEach, outside, type Peer, type Report, type Session, type Step } from '../driver.ts';
+import { flushVolumes } from '../flush-volumes.ts';
 import type { DataProfile } from '../profile.ts';
 import { shell } from '../shell/script.ts';
 import { clusterBackup } from './backup/driver.ts';
@@ -135,6 +136,9 @@ const drain = action(async ({ session, state, cluster, via, peer, broker: known 
   const objection = whyNotLeave(broker, cluster);
   // Enter maintenance mode only after the node's replicas have been moved away, because maintenance mode stops them.
   if (objection?.reason !== 'HostsReplicas') return enterMaintenance(session, peer, broker, state);
+  // Unlike a quorum queue, a stream never syncs its files, so its new replica may have the messages only in memory.
+  if (changes.some(({ change, kind }) => change === 'delete' && kind === 'stream'))
+    await Promise.all(session.members.filter((each) => !each.leaving).map((each) => flushVolumes(session, each)));
   if (changes.length > 0) {
     const encoded = Buffer.from(JSON.stringify(changes.slice(0, CHANGES_PER_STEP))).toString('base64');
     const input = `Input = <<"${encoded}">>,\n${CHANGE}`;

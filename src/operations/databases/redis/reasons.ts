@@ -21,6 +21,9 @@ export const server = reasons({
   SentinelSilent: () => "its Sentinel does not answer on port 26379 with the server's password",
 });
 
+const aboutCopy = (path: string): string =>
+  `To put them back, run "touch ${path}/put-back" there. To go on without them, delete that directory`;
+
 export const cluster = reasons({
   LoadingDataset: () => 'it is loading its data set',
   FullSyncRunning: () => 'it is copying the data set of its master',
@@ -61,9 +64,13 @@ export const cluster = reasons({
   UsersUnknown: (p: { member: string; error: string }) =>
     `the ACL users of ${p.member} are unknown: ${p.error}. Grant +acl|users to the user that Perdure logs in as`,
   SavingMovedKeys: () => 'waiting until the moved keys are on the disks of their new master and its replicas',
-  PuttingKeysBack: () => 'the target of a move has restarted or failed over, so any keys that it lacks are put back',
+  PuttingKeysBack: () => 'one end of a move has restarted or failed over, so any keys that are missing are put back',
+  MovedKeysMissing: (p: { missing: number; member: string; path: string }) =>
+    `at least ${p.missing} keys are missing from the slots that moved last, and no client has deleted them. Check the target's log and evicted_keys. They have a copy on ${p.member}. ${aboutCopy(p.path)}`,
+  SourceSilent: (p: { id: string }) =>
+    `node ${p.id} stopped responding while its slots were moving, and may have the only copy of some keys. Start it again`,
   MovedKeysOutdated: (p: { member: string; path: string }) =>
-    `the target of a move may lack keys, and their copy on ${p.member} is more than an hour old. To put them back, run "touch ${p.path}/target" there. To go on without them, delete that directory`,
+    `the target of a move may lack keys, and their copy on ${p.member} is more than an hour old. ${aboutCopy(p.path)}`,
   FillingShards: (p: { slots: number }) => `${p.slots} slots are still to be moved to the new shards`,
   StillKnown: (p: { by: string }) => `${p.by} still lists it in CLUSTER NODES`,
   RejoiningCluster: () => 'waiting for it to rejoin the cluster',

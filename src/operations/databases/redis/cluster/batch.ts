@@ -50,7 +50,7 @@ export function figuresIn(text: string, slots: readonly number[]): readonly (rea
   });
 }
 
-const sumOf = (numbers: readonly number[]): number => numbers.reduce((sum, each) => sum + each, 0);
+export const sumOf = (numbers: readonly number[]): number => numbers.reduce((sum, each) => sum + each, 0);
 
 /** The memory of the first slots of a batch, as far as they have a batch's worth of keys. */
 async function bytesOfSlots(session: Session, { from, slots: count }: Reshard): Promise<readonly number[]> {

@@ -36,6 +36,9 @@ export const movingKeys = (session: Session, node: Node, ...words: readonly stri
 export const weigh = (session: Session, node: Node, ...words: readonly (string | number)[]): Promise<string> =>
   session.exec(peerOf(session, node), shell([...LOGIN, WEIGH], ...words.map(String)), { timeoutMs: BATCH_TIMEOUT_MS });
 
+export const statistics = (session: Session, node: Node): Promise<string> =>
+  session.exec(peerOf(session, node), shell([...LOGIN, 'cli INFO stats && cli INFO commandstats']));
+
 /** The names of the users, or the server's error. A server without the command can only have those of its files. */
 export async function aclUsers(session: Session, node: Node): Promise<readonly string[] | Unknown> {
   const reply = await session.exec(peerOf(session, node), shell([...LOGIN, 'cli ACL USERS']));

@@ -1,11 +1,13 @@
 # shellcheck shell=sh disable=SC2154
 # Keeps a copy of the keys that are about to leave this master. MIGRATE deletes a key as soon as the target has it in
 # memory, so the copy is the only durable one until the target has synced.
-#   keep "SHARD-IDS RUN-ID" SLOT...  writes the copy
-#   move-rest SLOT ADDRESS COUNT     moves the keys that are left in an open slot, COUNT at a time
-#   put-back SLOT                    creates each key of the slots before SLOT that its present master lacks
-#   persist                          returns once this member's data is on its disk
-#   discard                          deletes the copy
+#   keep "SHARD-IDS RUN-IDS" CENSUS SLOT...  writes the copy
+#   census                                   prints the CENSUS of the copy
+#   record-missing COUNT                     records that the batch has lost keys
+#   move-rest SLOT ADDRESS COUNT [REPLACE]   moves the keys that are left in an open slot, COUNT at a time
+#   put-back SLOT                            creates each key of the slots before SLOT that its present master lacks
+#   persist                                  returns once this member's data is on its disk
+#   discard                                  deletes the copy
 fail() { echo "$1" >&2; exit 1; }
 flush() { sync -f "$directory" 2>/dev/null || sync; }
 fact() { cli INFO persistence | tr -d '\r' | sed -n "s/^$1://p"; }
@@ -31,19 +33,26 @@ keep() {
   done
 }
 quoted() { printf '"%s"' "$(printf %s "$1" | od -An -v -tx1 | tr -d '\n' | sed 's/  */\\x/g; s/\\x$//')"; }
-# Clients use a key on the source for as long as it is there, so that value replaces the target's.
+# If both ends have a key, the value that clients see must win. That is this member's with REPLACE, or else the other's.
 move_rest() {
   keyspace=$(cli INFO keyspace) || fail 'the keys cannot be counted'
   [ "$(cli -h "$2" PING)" = PONG ] || fail "$2 cannot be reached"
   auth=${REDISCLI_AUTH:+AUTH${login:+2 $(quoted "$login")} $(quoted "$REDISCLI_AUTH")}
   for database in $(printf '%s\n' "$keyspace" | sed -n 's/^db\([0-9]*\):.*/\1/p'); do
     until [ "$(cli -n "$database" CLUSTER COUNTKEYSINSLOT "$1")" = 0 ]; do
+      names=$(cli -n "$database" --no-raw CLUSTER GETKEYSINSLOT "$1" "$3" | sed -n 's/^ *[0-9]*)//p')
       said=$({
-        printf 'MIGRATE %s %s "" %s 60000 REPLACE %s KEYS' "$2" "$port" "$database" "$auth"
-        cli -n "$database" --no-raw CLUSTER GETKEYSINSLOT "$1" "$3" | sed -n 's/^ *[0-9]*)//p' | tr -d '\n'
+        printf 'MIGRATE %s %s "" %s 60000 %s %s KEYS' "$2" "$port" "$database" "${4:-}" "$auth"
+        printf %s "$names" | tr -d '\n'
         echo
       } | cli -n "$database" 2>&1)
-      case $said in OK* | NOKEY*) ;; *) fail "slot $1 could not be moved: $said" ;; esac
+      case $said in
+        OK* | NOKEY*) ;;
+        *BUSYKEY*)
+          printf '%s\n' "$names" | while read -r name; do printf 'ASKING\nUNLINK %s\n' "$name"; done |
+            cli -n "$database" | grep -qx 1 || fail "the outdated keys of slot $1 could not be deleted" ;;
+        *) fail "slot $1 could not be moved: $said" ;;
+      esac
     done
   done
 }
@@ -52,12 +61,14 @@ is_whole() { ! grep -m 1 '^(error)' "$1" >&2 && [ "$(tail -n 1 "$1")" = '"end"' 
 [ -d "$directory" ] || fail 'the data directory is unknown'
 case $1 in
   keep)
-    target=$2; shift 2
+    target=$2 census=$3; shift 3
     [ ! -e "$copy" ] || fail "$copy exists already"
-    rm -rf "$copy.new" && mkdir -m 700 "$copy.new" && keep "$@" && echo "$target" >"$copy.new/target" && flush &&
-      mv "$copy.new" "$copy" && flush && exit 0
+    rm -rf "$copy.new" && mkdir -m 700 "$copy.new" && keep "$@" && echo "$census" >"$copy.new/census" &&
+      echo "$target" >"$copy.new/target" && flush && mv "$copy.new" "$copy" && flush && exit 0
     rm -rf "$copy.new"
     fail "no copy of the keys could be kept in $copy" ;;
+  census) cat "$copy/census" ;;
+  record-missing) echo "$2" >"$copy/missing" && flush ;;
   move-rest) shift; move_rest "$@" ;;
   put-back)
     for file in "$copy"/db*; do

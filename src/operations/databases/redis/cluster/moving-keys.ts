@@ -3,9 +3,11 @@
 import type { Session } from '../../driver.ts';
 import { cluster as why } from '../reasons.ts';
 import { firstSlots } from './batch.ts';
-import { addressOf, movingKeys, run, survey } from './client.ts';
-import { masterOf, type Node, owns } from './nodes.ts';
-import { type Move, shardOf, type UnfinishedSlot } from './plan.ts';
+import { type Census, missingSince, takeCensus } from './census.ts';
+import { movingKeys, survey } from './client.ts';
+import { type MovingKeys, masterOf, type Node } from './nodes.ts';
+import { type Move, shardOf } from './plan.ts';
+import { repairBetween } from './repair.ts';
 import { whyMigrating, whyNotServed } from './verdicts.ts';
 
 type Settle = Extract<Move, { readonly kind: 'settle' }>;
@@ -13,50 +15,29 @@ type Settle = Extract<Move, { readonly kind: 'settle' }>;
 /** An older copy would bring back too many keys that clients have deleted since, so a person decides. */
 const MAX_AGE_SECONDS = 3600;
 const MAX_REQUERIES = 10;
-const KEYS_PER_CALL = { most: 1000, bytes: 8 * 2 ** 20 };
 
-/** After a failover or restart, only one end may know that the slot was moving. */
-function unfinishedSlot(from: Node | undefined, to: Node | undefined): UnfinishedSlot | undefined {
-  if (from === undefined || to === undefined) return undefined;
-  const slot = [...from.open, ...to.open].find((each) => owns(from, each) && !owns(to, each));
-  return slot === undefined ? undefined : { slot, from, to };
-}
-
-/**
- * Moves the rest of a slot. `--cluster fix` would give it to the end with more keys before it moves any, which hides
- * the others from clients, and would stop at a key that a timed-out MIGRATE has left on both.
- */
-export async function finishSlot(session: Session, { slot, from, to }: UnfinishedSlot): Promise<void> {
-  const setSlot = (node: Node, state: string, { id }: Node) =>
-    run(session, node, 'CLUSTER', 'SETSLOT', `${slot}`, state, id);
-  // A node ignores gossip about a slot that it imports. After the source's failover, it would stay down without this.
-  await setSlot(to, 'NODE', from);
-  await setSlot(to, 'IMPORTING', from);
-  await setSlot(from, 'MIGRATING', to);
-  const affordable = Math.floor((KEYS_PER_CALL.bytes * from.keys) / Math.max(1, from.dataBytes));
-  const count = Math.max(1, Math.min(KEYS_PER_CALL.most, affordable));
-  await movingKeys(session, from, 'move-rest', `${slot}`, addressOf(session, to), `${count}`);
-  await setSlot(to, 'NODE', to);
-  await setSlot(from, 'NODE', to);
-}
-
-/** What must happen to a kept copy before anything else moves. Undefined if there is none. */
-export function nextToSettle(nodes: readonly Node[]): Move | undefined {
-  const holder = nodes.find(({ movingKeys }) => movingKeys !== undefined);
-  if (holder?.movingKeys === undefined) return undefined;
-  const { targetId, replicaIds, runId, ageSeconds, path } = holder.movingKeys;
+function nextForCopy(holder: Node, copy: MovingKeys, nodes: readonly Node[]): Move {
+  const { targetId, replicaIds, runId, sourceRunId, ageSeconds, missing, isWanted, path } = copy;
   const migrating = nodes.filter(({ masterId }) => masterId === null).map(whyMigrating);
   const open = migrating.find((each) => each !== undefined);
   const target = nodes.find(({ id }) => id === targetId);
-  const source = masterOf(holder, nodes);
   const successor = nodes.find(({ id, slots }) => replicaIds.includes(id) && slots > 0);
   const receiver = successor ?? (target && masterOf(target, nodes));
-  if (open !== undefined) return { kind: 'fix', why: open, unfinished: unfinishedSlot(source, receiver) };
+  // A master that has given away its last slot becomes a replica of the receiver.
+  const isDissolved = receiver !== undefined && holder.masterId === receiver.id;
+  const source = isDissolved ? undefined : masterOf(holder, nodes);
+  const repair = receiver && repairBetween(source ?? holder, receiver, nodes);
   const unserved = whyNotServed(nodes);
+  const damage = open ?? (repair && unserved);
+  if (damage !== undefined) return { kind: 'fix', why: damage, repair };
   if (unserved !== undefined) return { kind: 'wait', why: unserved };
-  const isIntact = target !== undefined && target.runId === runId && target.masterId === null;
-  if (isIntact) return { kind: 'settle', holder, shards: [target], why: why.SavingMovedKeys({}) };
-  if (ageSeconds > MAX_AGE_SECONDS)
+  if (missing > 0 && !isWanted)
+    return { kind: 'blocked', why: why.MovedKeysMissing({ missing, member: holder.name, path }) };
+  const isTargetIntact = target !== undefined && target.runId === runId && target.masterId === null;
+  const isSourceIntact = holder.runId === sourceRunId && (source === holder || isDissolved);
+  if (isTargetIntact && isSourceIntact && !isWanted)
+    return { kind: 'settle', holder, shards: [target], why: why.SavingMovedKeys({}) };
+  if (ageSeconds > MAX_AGE_SECONDS && !isWanted)
     return { kind: 'blocked', why: why.MovedKeysOutdated({ member: holder.name, path }) };
   // Slots move in ascending order, so only the source's first remaining slot can have lost keys.
   const [, untouched = 'none'] = source === undefined ? [] : firstSlots(source, 2);
@@ -64,9 +45,25 @@ export function nextToSettle(nodes: readonly Node[]): Move | undefined {
   return { kind: 'settle', holder, shards, putBackBefore: `${untouched}`, why: why.PuttingKeysBack({}) };
 }
 
-export function keepKeys(session: Session, from: Node, to: Node, slots: number): Promise<string> {
+/** What must happen to a kept copy before anything else moves. Undefined if there is none. */
+export function nextToSettle(nodes: readonly Node[]): Move | undefined {
+  // A source that was failed over and its successor can each have one.
+  const moves = nodes.flatMap((node) => (node.movingKeys ? nextForCopy(node, node.movingKeys, nodes) : []));
+  return moves.find((move) => move.kind === 'fix' && move.repair !== undefined) ?? moves[0];
+}
+
+export async function keepKeys(session: Session, from: Node, to: Node, slots: readonly number[]): Promise<void> {
   const shard = [to, ...to.view.filter(({ masterId }) => masterId === to.id)].map(({ id }) => id);
-  return movingKeys(session, from, 'keep', `${shard.join()} ${to.runId}`, ...firstSlots(from, slots).map(String));
+  const census = JSON.stringify(await takeCensus(session, from, to, slots));
+  await movingKeys(session, from, 'keep', `${shard.join()} ${to.runId} ${from.runId}`, census, ...slots.map(String));
+}
+
+/** Counts the keys of a batch whose ends have both run all the time. A shortfall is recorded beside the copy. */
+async function isComplete(session: Session, holder: Node, target: Node): Promise<boolean> {
+  const before: Census = JSON.parse(await movingKeys(session, holder, 'census'));
+  const missing = await missingSince(session, before, holder, target);
+  if (missing > 0) await movingKeys(session, holder, 'record-missing', `${missing}`);
+  return missing === 0;
 }
 
 /** Whether each of `masters` still runs as it did, and all its replicas have received what it had then. */
@@ -85,6 +82,7 @@ export function areReplicated(masters: readonly Node[], nodes: readonly Node[]):
 /** Deletes the copy once the keys are safe. If that cannot be seen yet, the next step tries again. */
 export async function settle(session: Session, { holder, shards, putBackBefore }: Settle): Promise<void> {
   if (putBackBefore !== undefined) await movingKeys(session, holder, 'put-back', putBackBefore);
+  else if (!(await isComplete(session, holder, shards[0]!))) return;
   let { nodes } = await survey(session);
   // The offsets must include the keys that were put back. The run IDs must be from before that.
   const masters = shards.map((master) => ({

@@ -25,13 +25,19 @@ interface Entry {
 }
 
 /** The copy that a master keeps of the keys that are leaving it. */
-interface MovingKeys {
+export interface MovingKeys {
   readonly targetId: string;
   /** The target's replicas, one of which has the moved keys if the target does not return. */
   readonly replicaIds: readonly string[];
   /** The target's `runId` when the copy was made. */
   readonly runId: string;
+  /** The `runId` of the member that keeps the copy, at that time. */
+  readonly sourceRunId: string;
   readonly ageSeconds: number;
+  /** How many keys the count after the batch has found missing. */
+  readonly missing: number;
+  /** A person has asked for the keys to be put back. */
+  readonly isWanted: boolean;
   readonly path: string;
 }
 
@@ -89,9 +95,20 @@ function entryOf(line: string): Entry {
 }
 
 function movingKeysIn(text: string): MovingKeys | undefined {
-  const [, shard, runId = '', age, path = ''] = /^moving_keys:(\S+) (\S+) (-?\d+) (.*)/m.exec(text) ?? [];
+  const [, shard, runId = '', sourceRunId = '', age, missing, wanted, path = ''] =
+    /^moving_keys:(\S+) (\S+) (\S+) (-?\d+) (\d+) (yes|no) (.*)/m.exec(text) ?? [];
   const [targetId, ...replicaIds] = shard?.split(',') ?? [];
-  return targetId === undefined ? undefined : { targetId, replicaIds, runId, ageSeconds: Number(age), path };
+  if (targetId === undefined) return undefined;
+  return {
+    targetId,
+    replicaIds,
+    runId,
+    sourceRunId,
+    ageSeconds: Number(age),
+    missing: Number(missing),
+    isWanted: wanted === 'yes',
+    path,
+  };
 }
 
 function isOnClaim(directory: string | undefined, { container, pod }: Peer): boolean {

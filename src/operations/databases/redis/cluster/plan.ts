@@ -4,16 +4,22 @@ import { cluster as why } from '../reasons.ts';
 import { knows, masterOf, mastersIn, type Node, owns, replicasOf } from './nodes.ts';
 import { type Cluster, successorOf, whyMigrating, whyNotServed, whyUnhealthy } from './verdicts.ts';
 
-/** A slot that its source still owns, although some of its keys may be on the target. */
-export interface UnfinishedSlot {
-  readonly slot: number;
+/** What an interrupted move has left of some slots, whose keys belong on `to`. */
+export interface Repair {
+  /**
+   * - `unfinished`: `from` still owns them, although some of their keys may be on `to`.
+   * - `stray`: `to` owns them, and `from` has loaded their keys again after a restart.
+   * - `forgotten`: `from` has given them to `to`, which has lost that change in a power cut.
+   */
+  readonly state: 'unfinished' | 'stray' | 'forgotten';
+  readonly slots: readonly number[];
   readonly from: Node;
   readonly to: Node;
 }
 
 export type Move = { readonly why: Reason; readonly remaining?: number } & (
   | { readonly kind: 'wait' | 'blocked' }
-  | { readonly kind: 'fix'; readonly unfinished?: UnfinishedSlot | undefined }
+  | { readonly kind: 'fix'; readonly repair?: Repair | undefined }
   | { readonly kind: 'failover'; readonly to: Node }
   | { readonly kind: 'replicate'; readonly replica: Node; readonly master: Node }
   | { readonly kind: 'reshard'; readonly from: Node; readonly to: Node; readonly slots: number }
@@ -61,6 +67,12 @@ export function batchOf({ slots, keys, dataBytes }: Node): number {
 export const hasRoom = (to: Node, from: Node, slots: number): boolean =>
   to.freeBytes >= (from.dataBytes * slots) / from.slots;
 
+/** After a failover or restart, only one end may know that a slot was moving. */
+export function unfinished(from: Node, to: Node, open: readonly number[] = to.open): Repair | undefined {
+  const slots = [...new Set(open)].filter((slot) => owns(from, slot) && !owns(to, slot));
+  return slots.length === 0 ? undefined : { state: 'unfinished', slots, from, to };
+}
+
 /**
  * Plans what to do about slots that are still migrating. If they are all moving to or from `master`, Perdure assumes
  * that its own migration was interrupted, and finishes it. Any other migration is left alone, and blocks the plan.
@@ -72,7 +84,9 @@ export function openSlots(master: Node | undefined, nodes: readonly Node[]): Mov
   const concerns = (slot: number): boolean =>
     master !== undefined && (owns(master, slot) || master.open.includes(slot));
   const isOurs = migrating.every(({ open }) => open.every(concerns));
-  return { kind: isOurs ? 'fix' : 'blocked', why: objection };
+  if (!isOurs) return { kind: 'blocked', why: objection };
+  const [repair] = migrating.flatMap((to) => mastersIn(nodes).flatMap((from) => unfinished(from, to) ?? []));
+  return { kind: 'fix', why: objection, repair };
 }
 
 /** Moves all slots of a shard to the others. */
@@ -165,7 +179,7 @@ export interface Layout {
 }
 
 /** IDs are shortened, so that the layout of a large cluster fits into the policy's status. */
-const short = ({ id }: Node): string => id.slice(0, 6);
+const short = ({ id }: Pick<Node, 'id'>): string => id.slice(0, 6);
 
 export function layoutOf(member: string, nodes: readonly Node[]): Layout {
   const node = nodes.find(({ name }) => name === member);
@@ -176,6 +190,23 @@ export function layoutOf(member: string, nodes: readonly Node[]): Layout {
     slots: master?.slots ?? 0,
     others: Object.fromEntries(others.map((each) => [short(each), each.slots])),
   };
+}
+
+/**
+ * Plans for a master that has gone silent while its slots were moving. It may keep the only durable copy of some keys,
+ * so it must not leave, and nothing more moves. Undefined if there is no such master.
+ */
+export function nextWithoutSource(layout: Layout, nodes: readonly Node[]): Move | undefined {
+  const isOfShard = (entry: Pick<Node, 'id'>): boolean => layout.shard.includes(short(entry));
+  const silent = nodes
+    .flatMap(({ view }) => view.filter(isOfShard))
+    .find(({ id, masterId }) => masterId === null && !nodes.some((node) => node.id === id));
+  if (silent === undefined) return undefined;
+  const successor = mastersIn(nodes).find(isOfShard);
+  const open = successor && openSlots(successor, nodes);
+  if (open !== undefined) return open;
+  const hasGivenSlots = (successor ?? silent).slots < layout.slots;
+  return hasGivenSlots ? { kind: 'blocked', why: why.SourceSilent({ id: silent.id }) } : undefined;
 }
 
 /**

@@ -9,12 +9,13 @@ import { DISCOVER } from '../login.ts';
 import { cluster as why } from '../reasons.ts';
 import { SAVE_BEFORE_STOP } from '../save-before-stop.ts';
 import { whyDiscarded, whyUnreadable } from '../template.ts';
-import { checkedBatch } from './batch.ts';
+import { checkedBatch, firstSlots } from './batch.ts';
 import { addressOf, run, survey } from './client.ts';
 import { counts, interruptedMove, nextToBalance, nextToJoin } from './grow.ts';
-import { finishSlot, keepKeys, nextToSettle, settle } from './moving-keys.ts';
+import { keepKeys, nextToSettle, settle } from './moving-keys.ts';
 import { isAlone, isFailing, knows, masterOf, type Node } from './nodes.ts';
-import { type Layout, layoutOf, type Move, nextToLeave, nextToReturn } from './plan.ts';
+import { type Layout, layoutOf, type Move, nextToLeave, nextToReturn, nextWithoutSource } from './plan.ts';
+import { repairSlots } from './repair.ts';
 import {
   type Cluster,
   lagOf,
@@ -55,11 +56,13 @@ function reportOf(node: Node, cluster: Cluster): Report {
 
 async function observe(session: Session): Promise<Record<string, Report>> {
   const cluster = await survey(session);
+  const unsettled = nextToSettle(cluster.nodes);
+  const hasOpenSlots = cluster.nodes.some(({ masterId, open }) => masterId === null && open.length > 0);
+  const interrupted = hasOpenSlots || unsettled !== undefined;
   const reports = session.members.map(({ name, leaving }) => {
     const node = cluster.nodes.find((each) => each.name === name);
     const report = node === undefined ? cluster.others[name] : reportOf(node, cluster);
-    const move = nextToSettle(cluster.nodes) ?? (leaving ? nextToLeave(name, cluster) : undefined);
-    const interrupted = move?.kind === 'fix' || move?.kind === 'settle';
+    const move = leaving ? (unsettled ?? nextToLeave(name, cluster)) : undefined;
     return [name, { ...report, ...(leaving && { mayLeave: unless(move?.why) }), ...(interrupted && { interrupted }) }];
   });
   return Object.fromEntries(reports);
@@ -73,14 +76,16 @@ async function perform(session: Session, { nodes }: Cluster, planned: Move | und
   if (move.kind === 'failover') await run(session, move.to, 'failover');
   else if (move.kind === 'replicate') await run(session, move.replica, 'CLUSTER', 'REPLICATE', move.master.id);
   else if (move.kind === 'functions') await run(session, move.to, 'functions', addressOf(session, move.from));
-  else if (move.kind === 'fix' && move.unfinished !== undefined) {
+  else if (move.kind === 'fix' && move.repair !== undefined) {
+    const { from, to, slots } = move.repair;
     await run(session, manager, 'idle');
-    await finishSlot(session, move.unfinished);
+    if (nextToSettle(nodes) === undefined) await keepKeys(session, from, to, slots);
+    await repairSlots(session, move.repair);
   } else if (move.kind === 'fix') await run(session, manager, 'fix', addressOf(session, manager));
   else if (move.kind === 'reshard') {
     const options = ['--cluster-from', move.from.id, '--cluster-to', move.to.id, '--cluster-slots', `${move.slots}`];
     await run(session, manager, 'idle');
-    await keepKeys(session, move.from, move.to, move.slots);
+    await keepKeys(session, move.from, move.to, firstSlots(move.from, move.slots));
     await run(session, manager, 'reshard', addressOf(session, manager), ...options, '--cluster-yes');
     const after = nextToSettle((await survey(session)).nodes);
     if (after?.kind === 'settle') await settle(session, after);
@@ -118,7 +123,8 @@ const beforeStop: Action = async (session, { member }) => {
 
 const drain: Action = async (session, { member, state }) => {
   const cluster = await survey(session);
-  const move = nextToLeave(member, cluster);
+  const withoutSource = state === undefined ? undefined : nextWithoutSource(JSON.parse(state), cluster.nodes);
+  const move = withoutSource ?? nextToLeave(member, cluster);
   if (state !== undefined || move === undefined) return performMove(session, cluster, move);
   return { done: false, why: move.why, state: JSON.stringify(layoutOf(member, cluster.nodes)) };
 };
@@ -168,7 +174,7 @@ const scaleUp: ScaleUpDriver = {
   },
   async rebalance(session, { newMembers, bytesPerSecond, intervalSeconds }) {
     const cluster = await survey(session);
-    const repair = nextToSettle(cluster.nodes);
+    const repair = nextToSettle(cluster.nodes) ?? interruptedMove(newMembers, cluster);
     if (repair !== undefined) return perform(session, cluster, repair);
     const silent = session.members.find(({ name }) => !cluster.nodes.some((node) => node.name === name));
     // Without its role, a shard would seem to lack a replica.

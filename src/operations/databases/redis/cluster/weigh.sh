@@ -5,7 +5,7 @@ mode=$1
 shift
 [ "$mode" = count ] || { limit=$1 && shift; }
 keyspace=$(cli INFO keyspace) || exit
-for database in $(printf '%s\n' "$keyspace" | sed -n 's/^db\([0-9]*\):.*/\1/p'); do
+for database in 0 $(printf '%s\n' "$keyspace" | sed -n 's/^db\([1-9][0-9]*\):.*/\1/p'); do
   if [ "$mode" = count ]; then
     for slot; do printf 'ECHO "slot %s"\nCLUSTER COUNTKEYSINSLOT %s\n' "$slot" "$slot"; done
   else

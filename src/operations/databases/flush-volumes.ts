@@ -1,0 +1,15 @@
+import type { Peer, Session } from './driver.ts';
+import { shell } from './shell/script.ts';
+
+const FLUSH_TIMEOUT_MS = 120_000;
+
+/**
+ * Returns once the member's claims have on disk what its server has written. A server that never syncs would otherwise
+ * lose a moved replica in a power cut, after its source has been deleted.
+ */
+export async function flushVolumes(session: Session, member: Peer): Promise<void> {
+  const claims = member.pod.spec.volumes?.filter((volume) => 'persistentVolumeClaim' in volume) ?? [];
+  const mounts = member.container.volumeMounts?.filter(({ name }) => claims.some((each) => each.name === name)) ?? [];
+  const paths = mounts.map(({ mountPath }) => mountPath);
+  await session.exec(member, shell(['sync -f "$@" 2>/dev/null || sync'], ...paths), { timeoutMs: FLUSH_TIMEOUT_MS });
+}
