@@ -187,6 +187,17 @@ it('lets a drain repair its interrupted step while the database is unhealthy', (
   expect([step(true), step(false)]).toEqual([true, false]);
 });
 
+it('lets a drain repair its step while another member recovers, or its own pod does not run', () => {
+  const profile = { ...KINDS.verdicts, actions: { drain: {} } };
+  const action = { name: 'drain', member: 'web-2', profile: 'test', since: ago(9) };
+  const permit = { member: 'web-1', uid: 'former', reason: 'Stop', since: ago(9) };
+  const reports = { 1: { healthy: { value: false }, interrupted: true }, 2: { interrupted: true } };
+  expect(decide(snapshotOf({ profile, status: { action, permit }, reports }, 'remove')).step).toBe(true);
+  const snapshot = snapshotOf({ profile, status: { action }, reports }, 'remove');
+  const members = snapshot.data.members.filter(({ name }) => name !== 'web-2');
+  expect(decide({ ...snapshot, data: { ...snapshot.data, members } }).step).toBe(true);
+});
+
 describe('the history', () => {
   const everywhere = ({ run, ...identity }) => [0, 1, 2].map(() => ({ identity, run }));
   const observing = (...identities) => {

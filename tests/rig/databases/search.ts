@@ -30,12 +30,12 @@ export function searchImage(match: string, name: string, home: string | null, ja
   return imageOf(match, '/bin/bash', { command: ['/bin/bash', entrypoint, name, home], env });
 }
 
-/** `set` has the data nodes, and `curl` is the start of a command that reaches the node in its pod. */
-export function searchTrial(set: string, curl: string) {
+/** `set` has the data nodes, and `curl` is the start of a command that reaches the node in `pod`. */
+export function searchTrial(set: string, curl: string, pod = `${set}-0`) {
   const api = async (t: TrialSet, method: string, path: string, body?: object) =>
     JSON.parse(
       await t.sh(
-        `${set}-0`,
+        pod,
         `${curl}/'${path}' -sS --fail-with-body -X ${method} -H Content-Type:application/json ${body ? '-d @-' : ''}`,
         JSON.stringify(body ?? ''),
       ),
@@ -103,5 +103,5 @@ export function searchTrial(set: string, curl: string) {
       },
     },
   } satisfies Partial<Trial>;
-  return { trial, expectNothingLeftBehind };
+  return { trial, api, expectNothingLeftBehind };
 }

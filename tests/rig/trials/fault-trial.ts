@@ -133,10 +133,6 @@ export function describeFaults(trial: FaultTrial): void {
         trial.adapt?.(object);
       };
       t = await startTrial({ ...trial, adapt, beforeApply: reserveNodes }, ['--nodes', `${trial.members + 1}`]);
-      await until('all members are Ready', async () => (await t.changing()).length === 0, PATIENCE_MS);
-      await trial.prepare(t);
-      await t.settled();
-      for (const { metadata } of await t.pods()) await t.exec(metadata.name, ['sync']);
     }, PATIENCE_MS);
     afterAll(() => t?.cluster.remove());
 
@@ -144,6 +140,10 @@ export function describeFaults(trial: FaultTrial): void {
       timeout: (ROUNDS + 1) * PATIENCE_MS,
     }, async ({ onTestFailed }) => {
       onTestFailed(async () => log(JSON.stringify(await t.status(), null, 1)));
+      await until('all members are Ready', async () => (await t.changing()).length === 0, PATIENCE_MS);
+      await trial.prepare(t);
+      await t.settled();
+      for (const { metadata } of await t.pods()) await t.exec(metadata.name, ['sync']);
       while (directions.some(isDue)) {
         await resize('up');
         await resize('down');

@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { Session } from '../driver.ts';
 import { afterRollout, cancelDrain, drain } from './actions.ts';
 import { parseActivity, parseDescription, parseNode, parseStatus } from './answers.ts';
+import { scaleUp } from './scale-up.ts';
 import description from './testing/describecluster.txt?raw' with { type: 'text' };
 import status from './testing/status.txt?raw' with { type: 'text' };
 import { reportOf, whyIrreplaceable, whyItOwnsTokens } from './verdicts.ts';
@@ -139,6 +140,16 @@ describe("Cassandra's actions", () => {
     await drain(idle.session, { ...task, state });
     await drain(streaming.session, { ...task, state });
     expect([idle.changes, streaming.changes]).toEqual([['decommission c'], []]);
+  });
+
+  it.for([
+    ['Mode: JOINING_FAILED\n', ['bootstrap c']],
+    ['Mode: JOINING_FAILED\nBootstrap 0d3c1f50\n', []],
+    ['Mode: JOINING\n', []],
+  ])('resumes only a bootstrap that has failed: %j', async ([netstats, expected]) => {
+    const { session, changes } = recorded({ netstats, status: status.replace(`UN  ${C.address}`, `UJ  ${C.address}`) });
+    await scaleUp.join(session, task);
+    expect(changes).toEqual(expected);
   });
 
   it('never forces a decommission below the replication factor', async () => {

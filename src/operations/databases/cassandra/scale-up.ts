@@ -25,11 +25,16 @@ const counts: ScaleUpDriver['counts'] = async (session, name) => {
   return why !== null;
 };
 
+/** A node whose streams have failed keeps running, and never tries again by itself. Its mode stays while it resumes. */
+async function resumeBootstrap(session: Session, peer: Peer): Promise<void> {
+  const isStreaming = /^Bootstrap /m.test(await nodetool(session, peer, 'netstats'));
+  if (!isStreaming) await begin(session, peer, 'bootstrap', 'resume');
+}
+
 const join: ScaleUpAction = async (session, task) => {
   const { cluster, member } = await subjectOf(session, task);
   if (member === undefined) return waitingFor(joining.NewMemberNotRunning({ member: task.member }));
-  // A node whose streams have failed keeps running, and never tries again by itself.
-  if (member.mode === 'JOINING_FAILED') await begin(session, peerNamed(session, task.member)!, 'bootstrap', 'resume');
+  if (member.mode === 'JOINING_FAILED') await resumeBootstrap(session, peerNamed(session, task.member)!);
   if (member.mode !== 'NORMAL') return waitingFor(WHY.CassandraStarting({ mode: member.mode }));
   const why = whyUnhealthy(member, cluster);
   return why === null ? DONE : waitingFor(why);

@@ -5,6 +5,7 @@ import { parseBrokers, parseFormat, parseNode, parsePartitions, parseQuorum } fr
 import { Client } from './client.ts';
 import { decodeLedger, encodeLedger, planDrain, whyNoSpace } from './moves.ts';
 import { kafka } from './profile.ts';
+import { scaleUp } from './scale-up.ts';
 import features from './testing/features.txt?raw' with { type: 'text' };
 import quorum from './testing/quorum.txt?raw' with { type: 'text' };
 import topics from './testing/topics.txt?raw' with { type: 'text' };
@@ -158,12 +159,19 @@ describe("Kafka's driver", () => {
     const exec = async ({ name }, command, { input = '' } = {}) => {
       const id = Number(name.slice(6));
       if (down.includes(id)) throw new Error('no server');
+      if (command[2].includes('sync -f')) return `${changes.push(['sync', name])}`;
       if (command.length === 3) return `${nodeText(id)}free 1000\n`;
       const args = command.slice(6).join(' ');
       if (!(args in replies)) changes.push([command[6], input.trim() && JSON.parse(input).partitions]);
       return replies[args] ?? '';
     };
-    const members = IDS.map((id) => ({ name: `kafka-${id}`, ready: true, leaving: id === 100 }));
+    const members = IDS.map((id) => ({
+      name: `kafka-${id}`,
+      ready: true,
+      leaving: id === 100,
+      pod: { spec: {} },
+      container: {},
+    }));
     return { session: { members, exec, absent: [] } as unknown as Session, changes };
   }
   const task = { member: 'kafka-100', id: '100' };
@@ -185,6 +193,43 @@ describe("Kafka's driver", () => {
     const second = recorded({ '--describe': moved });
     await cancelDrain(second.session, { ...task, state: '2 c4SikY:0' });
     expect(second.changes).toEqual([['--execute', [orders(0, [100, 0, 1])]]]);
+  });
+
+  const onePartition = (replicas: string, inSync = replicas, more = '') => ({
+    '--describe': `Topic: orders\tTopicId: c4SikY\tPartitionCount: 1\tReplicationFactor: 1\tConfigs: \n\tTopic: orders\tPartition: 0\tLeader: 100\tReplicas: ${replicas}\tIsr: ${inSync}${more}\n`,
+  });
+  const COPYING = onePartition('100,2', '100', '\tAdding Replicas: 2\tRemoving Replicas: ');
+  const assigning = (...replicas: number[]) => ['--execute', [orders(0, replicas)]];
+  const inBatch = (action) => (session) => action(session, { state: '[["orders",0,100,2]]' });
+  const inLedger = (action) => (session) => action(session, { ...task, state: '2 c4SikY:0' });
+
+  it.for([
+    ['a drain', inLedger(drain), inLedger(cancelDrain)],
+    ['a rebalancing', inBatch(scaleUp.rebalance), inBatch(scaleUp.cancelRebalance)],
+  ])("drops a partition's only replica in %s once the new one is on disk", async ([, move, cancel]) => {
+    const changesOf = async (action, answers) => {
+      const { session, changes } = recorded(answers);
+      await action(session);
+      return changes;
+    };
+    expect(await changesOf(move, onePartition('100'))).toEqual([assigning(100, 2)]);
+    expect(await changesOf(move, COPYING)).toEqual([]);
+    expect(await changesOf(move, onePartition('100,2', '100'))).toEqual([]);
+    expect(await changesOf(move, onePartition('100,2'))).toEqual([['sync', 'kafka-2'], assigning(2)]);
+    for (const answers of [COPYING, onePartition('100,2')])
+      expect(await changesOf(cancel, answers)).toEqual([['sync', 'kafka-100'], assigning(100)]);
+  });
+
+  it('only removes its throttles while a broker is out of sync', async () => {
+    const { session, changes } = recorded({
+      ...onePartition('100,2,1', '100,2'),
+      '--describe --entity-type brokers': '',
+    });
+    expect((await kafka.driver.observe(session))['kafka-1'].interrupted).toBe(true);
+    expect((await scaleUp.rebalance(session, { state: '[["orders",0,0,2]]' })).state).toBe('');
+    for (const state of ['', '[["orders",0,2,0]]'])
+      expect((await scaleUp.rebalance(session, { state, newMembers: [] })).why.reason).toBe('KafkaOutOfSync');
+    expect(changes.map(([mode]) => mode)).toEqual(['--verify']);
   });
 
   it('moves nothing off a voter of a static quorum', async () => {

@@ -123,6 +123,22 @@ describe('a scale-down', () => {
     expect(plan([group('quorum', 'abdc')])).toEqual(['delete d']);
   });
 
+  it("deletes a stream's replica only once the others are on disk", async () => {
+    const nodes = [...'ad'].map((node) => broker(node, { host: node, version: '4.2.5' }));
+    const answer = `PERDURE ${btoa(JSON.stringify({ nodes, alarms: [], groups: [group('stream', 'da', {}, 1)] }))}\n`;
+    const done = [];
+    const exec = async ({ name }, command, { input = '' }) => {
+      if (command[2].includes('sync -f')) done.push(`sync ${name} ${command.at(-1)}`);
+      if (input.startsWith('Input')) done.push('delete');
+      return answer;
+    };
+    const pod = { spec: { volumes: [{ name: 'data', persistentVolumeClaim: {} }] } };
+    const container = { volumeMounts: [{ name: 'data', mountPath: '/data' }] };
+    const members = [...'ad'].map((name) => ({ name, pod, container, ready: true, leaving: name === 'd' }));
+    await rabbitmq.driver.actions.drain({ members, exec, maxLag: 0 }, { member: 'd' });
+    expect(done).toEqual(['sync a /data', 'delete']);
+  });
+
   it('spreads new replicas over the nodes that remain', () => {
     const single = group('quorum', 'd', {}, 1);
     expect(plan([single, single, single], 'abcd', ['c', 'd'])).toEqual(['add a', 'add b', 'add a']);

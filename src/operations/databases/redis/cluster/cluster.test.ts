@@ -7,7 +7,7 @@ import COMMANDS from './commands.sh?raw' with { type: 'text' };
 import { counts, nextToBalance, nextToJoin } from './grow.ts';
 import { areReplicated, nextToSettle } from './moving-keys.ts';
 import { type Node, nodeOf } from './nodes.ts';
-import { layoutOf, type Move, nextToLeave, nextToReturn } from './plan.ts';
+import { layoutOf, type Move, nextToLeave, nextToReturn, nextWithoutSource } from './plan.ts';
 import { redisCluster } from './profile.ts';
 import { mayStop, successorOf, whyUnhealthy } from './verdicts.ts';
 
@@ -17,7 +17,7 @@ const peer = (name: string, volume: object = { persistentVolumeClaim: {} }) =>
     container: { volumeMounts: [{ name: 'data', mountPath: '/data' }] },
     pod: { spec: { volumes: [{ name: 'data', ...volume }] } },
   }) as unknown as Peer;
-const recorded = nodeOf(peer('db-0'), MASTER)!;
+const recorded = { ...nodeOf(peer('db-0'), MASTER)!, runId: 'source' };
 
 /** A number is a master with that many slots; `'>1'` is a replica of db-1. Members from `replicas` on are leaving. */
 function clusterOf(
@@ -63,12 +63,17 @@ it("reshards through the pod's address, which the other members use as the targe
   const exec = async ({ name }, [, , , ...args]) => {
     if (args[1] === 'reshard')
       sent = spawnSync('sh', ['-c', `port=6379; cli() { echo "$@"; false; }\n${COMMANDS}`, ...args]).stderr.toString();
+    if (args[1] === 'count')
+      return args
+        .slice(2)
+        .map((slot) => `slot ${slot}\n1\n`)
+        .join('');
     const lines = ranges.map(
       (slots, n) => `${`${n}`.repeat(40)} :1@2 ${`${n}` === name ? 'myself,' : ''}master - 0 0 1 connected ${slots}`,
     );
-    return ['cluster_state:ok', ...lines].join('\n');
+    return ['cluster_state:ok', 'expired_keys:0', 'cmdstat_info:calls=1', ...lines].join('\n');
   };
-  await redisCluster.driver.actions.drain({ members, exec, maxLag: 0 }, { member: '3', state: '{}' });
+  await redisCluster.driver.actions.drain({ members, exec, maxLag: 0 }, { member: '3', state: '{"shard":[]}' });
   expect(sent).toMatch(/^--cluster reshard 10.0.0.0:6379 --cluster-from 3+ /);
 });
 
@@ -77,14 +82,17 @@ describe('the copy of the keys that are moving', () => {
     targetId: 'id3',
     replicaIds: ['id7'],
     runId: 'first',
+    sourceRunId: 'source',
     ageSeconds: 5,
+    missing: 0,
+    isWanted: false,
     path: '/data/perdure-moving-keys',
   };
   const next = (changes: Record<number, Partial<Node>>, layout = FOUR) =>
     nextToSettle(clusterOf(layout, 8, { 0: { movingKeys }, 3: { runId: 'first' }, ...changes }).nodes);
 
   it('is read from the survey', () => {
-    const text = `${MASTER}moving_keys:id3,id7 first 5 /data/perdure-moving-keys\n`;
+    const text = `${MASTER}moving_keys:id3,id7 first source 5 0 no /data/perdure-moving-keys\n`;
     expect(nodeOf(peer('db-0'), text).movingKeys).toEqual(movingKeys);
     expect(nextToSettle(clusterOf(FOUR).nodes)).toBeUndefined();
   });
@@ -100,21 +108,48 @@ describe('the copy of the keys that are moving', () => {
   });
 
   it('has an open slot finished from the shard that owns it, also after a failover', () => {
-    expect(next({ 3: { open: [0] } }).unfinished).toMatchObject({
-      slot: 0,
+    expect(next({ 3: { open: [0] } }).repair).toMatchObject({
+      slots: [0],
       from: { name: 'db-0' },
       to: { name: 'db-3' },
     });
-    expect(next({ 3: { open: [8192] } }).unfinished).toBeUndefined();
+    expect(next({ 3: { open: [8192] } }).repair).toBeUndefined();
     const afterFailover = next({ 3: { open: [12_288] } }, ['>4', 4096, 4096, 4096, 4096, '>1', '>2', '>3']);
-    expect(afterFailover.unfinished).toMatchObject({ slot: 12_288, from: { name: 'db-4' }, to: { name: 'db-3' } });
+    expect(afterFailover.repair).toMatchObject({ slots: [12_288], from: { name: 'db-4' }, to: { name: 'db-3' } });
   });
 
   it('has an open slot finished to the replica that has taken over from a target that stays down', () => {
     const layout = [4096, 4096, 4096, '>7', '>0', '>1', '>2', 4096];
     const { nodes } = clusterOf(layout, 8, { 0: { movingKeys, open: [0] } });
-    const { unfinished } = nextToSettle(nodes.filter(({ id }) => id !== 'id3'));
-    expect(unfinished).toMatchObject({ slot: 0, from: { name: 'db-0' }, to: { name: 'db-7' } });
+    const { repair } = nextToSettle(nodes.filter(({ id }) => id !== 'id3'));
+    expect(repair).toMatchObject({ slots: [0], from: { name: 'db-0' }, to: { name: 'db-7' } });
+  });
+
+  it('is put back after a restart of the source', () => {
+    expect(next({ 0: { movingKeys, runId: 'other' } })).toMatchObject({ putBackBefore: '1' });
+  });
+
+  it('is put back whole once the source has given away its last slot', () => {
+    const dissolved = ['>3', 4096, 4096, 8192, '>3', '>1', '>2', '>3'];
+    expect(next({}, dissolved)).not.toHaveProperty('putBackBefore');
+    expect(next({ 3: { runId: 'other' } }, dissolved)).toMatchObject({ putBackBefore: 'none' });
+  });
+
+  it('stops the move at a shortfall, until a person asks for the keys', () => {
+    const short = { ...movingKeys, missing: 3 };
+    expect(summary(next({ 0: { movingKeys: short } }))).toBe('blocked MovedKeysMissing');
+    expect(summary(next({ 0: { movingKeys: { ...short, isWanted: true } } }))).toBe('settle PuttingKeysBack');
+  });
+
+  it('has the keys returned that a restarted source has loaded again', () => {
+    const { repair } = next({ 0: { movingKeys, open: [12_288] } });
+    expect(repair).toMatchObject({ state: 'stray', slots: [12_288], from: { name: 'db-0' }, to: { name: 'db-3' } });
+  });
+
+  it('has the slots reassigned that a restarted target has forgotten', () => {
+    const { nodes } = clusterOf(FOUR, 8, { 0: { movingKeys } });
+    const forgetful = nodes.with(3, { ...nodes[3], ranges: ['12290-16383'], slots: 4094 });
+    expect(nextToSettle(forgetful).repair).toMatchObject({ state: 'forgotten', slots: [12_288, 12_289] });
   });
 
   it('waits for open slots to be closed, and for a person if it is old', () => {
@@ -268,6 +303,20 @@ describe('a scale-down', () => {
   it('moves no slots to a member that leaves, or to a shard without a replica', () => {
     const layout = [4096, '>5', 4096, '>2', 4096, 4096, '>4'];
     expect(summary(nextToLeave('db-6', clusterOf(layout, 5)))).toBe('512 slots db-4 > db-2');
+  });
+
+  it('finishes the open slot of a source that was failed over, and then waits for its copy', () => {
+    const layout = layoutOf('db-3', clusterOf(FOUR).nodes);
+    const next = (slots: number, changes = {}) => {
+      const failedOver = [8192 - slots, 4096, 4096, 0, '>0', '>1', '>2', slots];
+      return nextWithoutSource(layout, without('db-3', clusterOf(failedOver, 7, changes)).nodes);
+    };
+    expect(next(4096)).toBeUndefined();
+    expect(next(4096, { 0: { open: [12_288] } }).repair).toMatchObject({
+      from: { name: 'db-7' },
+      to: { name: 'db-0' },
+    });
+    expect(summary(next(4095))).toBe('blocked SourceSilent');
   });
 
   it('judges a member that does not respond by what the others know', () => {
