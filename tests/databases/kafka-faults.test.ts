@@ -67,7 +67,8 @@ describeFaults({
   async moving(t) {
     const { brokers } = await admin(t, 'describeCluster');
     const { topics } = await admin(t, 'listPartitionReassignments', {});
-    if (brokers.length < Object.keys(BROKERS).length) return undefined;
+    const areReady = await Promise.all(Object.values(BROKERS).map(t.isReady));
+    if (brokers.length < areReady.length || areReady.includes(false)) return undefined;
     const moves = topics.flatMap(({ name, partitions }) =>
       partitions.map(({ partition, replicas, addingReplicas: [to], removingReplicas: [from = replicas[0]] }) => ({
         from: BROKERS[from],

@@ -21,6 +21,7 @@ const topologies = (pattern) => vitest('charts', 'tests/charts/topologies.test.t
 const TOPOLOGIES = `redis-tls redis-cluster zookeeper galera rabbitmq kafka opensearch elasticsearch kafka-zookeeper
   cassandra`.split(/\s+/);
 const SIDECARS = 'Sentinel (sidecars|rewritten-files) ';
+const MOVE_FAULTS = { minutes: 60, env: { PERDURE_ROUNDS: '10' } };
 
 /** What some test files need, or take, beyond the others in their directory. `needs` names variables that only you can set. */
 const SPECIAL = {
@@ -37,13 +38,17 @@ const SPECIAL = {
   'charts/migrate': { minutes: 60, needs: ['PERDURE_CHARTS', 'PERDURE_CHART_IMAGES'] },
   'charts/topologies': { minutes: 10, command: topologies(`^(?!.*topology (${TOPOLOGIES.join('|')}) )`) },
   'cluster/adoption': { needs: ['PERDURE_CHARTS'] },
+  'databases/cassandra-faults': MOVE_FAULTS,
   'databases/cassandra-scale': { minutes: 45 },
   'databases/certificates': { minutes: 25 },
+  'databases/kafka-faults': MOVE_FAULTS,
   'databases/kafka-scale': { minutes: 45 },
   'databases/mariadb-suite': { minutes: 30, env: { PERDURE_MYSQL_TEST: '/usr/share/mysql/mysql-test' } },
+  'databases/opensearch-faults': MOVE_FAULTS,
   'databases/operator': { needs: ['PERDURE_UPSTREAM'] },
+  'databases/rabbitmq-faults': MOVE_FAULTS,
   'databases/rebuild': { minutes: 90 },
-  'databases/redis-cluster-faults': { minutes: 45, env: { PERDURE_ROUNDS: '10' } },
+  'databases/redis-cluster-faults': MOVE_FAULTS,
   'databases/rotate': { minutes: 30 },
   'databases/rotate-sentinel': { minutes: 90, command: sentinelRotations(`^(?!.*${SIDECARS})`) },
   'databases/values': { minutes: 20, env: { PERDURE_VALUES: 'all' } },

@@ -19,20 +19,18 @@ spec:
     metadata: { labels: { app.kubernetes.io/name: db } }
     spec:
       terminationGracePeriodSeconds: 2
-      initContainers:
-        # A power cut can leave an end of the append-only file that Redis refuses to load.
-        - name: check-aof
-          image: redis:7.0
-          command:
-            - sh
-            - -c
-            - for f in /data/appendonlydir/*.incr.aof; do [ ! -s $f ] || echo y | redis-check-aof --fix $f; done
-          volumeMounts: [{ name: data, mountPath: /data }]
       containers:
         - name: db
           image: redis:7.0
-          command: [redis-server, --dir, /data, --protected-mode, "no", --appendonly, "yes", --cluster-enabled, "yes"]
-          args: [--cluster-node-timeout, "8000", --repl-diskless-sync-delay, "0", --requirepass, $(REDISCLI_AUTH), --masterauth, $(REDISCLI_AUTH)]
+          # A power cut can leave an end of the append-only file that Redis refuses to load.
+          command:
+            - sh
+            - -c
+            - |
+              for f in /data/appendonlydir/*.incr.aof; do [ ! -s $f ] || echo y | redis-check-aof --fix $f; done
+              exec redis-server --dir /data --protected-mode no --appendonly yes --cluster-enabled yes \
+                --cluster-node-timeout 8000 --repl-diskless-sync-delay 0 \
+                --requirepass "$REDISCLI_AUTH" --masterauth "$REDISCLI_AUTH"
           env: [{ name: REDISCLI_AUTH, value: 'a "quoted" one' }]
           readinessProbe: { tcpSocket: { port: 6379 }, periodSeconds: 2 }
           volumeMounts: [{ name: data, mountPath: /data }]

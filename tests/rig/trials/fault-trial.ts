@@ -69,17 +69,24 @@ function placeAlone({ metadata, spec }): void {
   spec.tolerations = [{ key: MEMBERS }];
 }
 
+function hasRestarted(before, now): boolean {
+  const [{ restartCount, state }] = now.status.containerStatuses;
+  const isNew = now.metadata.uid !== before.metadata.uid || restartCount > before.status.containerStatuses[0].restartCount;
+  return isNew && state.running !== undefined;
+}
+
 async function inject(t: TrialSet, trial: FaultTrial, move: Move, { kind, end, isShort }: Fault): Promise<void> {
   const faults = connectFaults(t.cluster.dataDir);
   const victim = move[end];
-  const { nodeName } = (await t.pod(victim)).spec;
+  const before = await t.pod(victim);
+  const { nodeName } = before.spec;
   const target = kind === 'power-off' ? { nodes: [nodeName] } : { pods: [`${t.kube.namespace}/${victim}`] };
   const fault = await faults.inject({ kind, target });
   expect(fault).toMatchObject({ status: 'injected' });
   const witness = (await t.pods()).find(({ metadata }) => metadata.name !== victim).metadata.name;
   if (!isShort) await until(`${victim} is missed`, () => trial.hasNoticed(t, victim, witness));
   await faults.heal(fault.id);
-  await until(`${victim} runs again`, () => t.exec(victim, ['echo', 'yes']));
+  if (kind === 'power-off') await until(`${victim} runs again`, async () => hasRestarted(before, await t.pod(victim)));
 }
 
 async function hasSettled(t: TrialSet): Promise<boolean> {

@@ -220,6 +220,12 @@ describe("Kafka's driver", () => {
       expect(await changesOf(cancel, answers)).toEqual([['sync', 'kafka-100'], assigning(100)]);
   });
 
+  it("syncs a new broker's volumes before it gets data", async () => {
+    const { session, changes } = recorded();
+    expect((await scaleUp.join(session, task)).done).toBe(true);
+    expect(changes).toEqual([['sync', 'kafka-100']]);
+  });
+
   it('only removes its throttles while a broker is out of sync', async () => {
     const { session, changes } = recorded({
       ...onePartition('100,2,1', '100,2'),

@@ -36,6 +36,8 @@ const join: ScaleUpAction = async (session, { member }) => {
   const cluster = await client.cluster();
   const unhealthy = whyUnhealthy(node, cluster);
   if (unhealthy !== null) return waitingFor(unhealthy);
+  // Kafka does not sync all the files that it formats its storage with, and cannot start once a power cut has emptied one.
+  await client.flush(node.id);
   const replica = replicaOf(cluster, node.id);
   if (!node.isController || replica?.votes) return DONE;
   if (cluster.quorum.some(({ votes, directory }) => votes && directory === null))

@@ -67,7 +67,7 @@ case $1 in
       echo "$target" >"$copy.new/target" && flush && mv "$copy.new" "$copy" && flush && exit 0
     rm -rf "$copy.new"
     fail "no copy of the keys could be kept in $copy" ;;
-  census) cat "$copy/census" ;;
+  census) sed 's/^/census:/' "$copy/census" ;;
   record-missing) echo "$2" >"$copy/missing" && flush ;;
   move-rest) shift; move_rest "$@" ;;
   put-back)

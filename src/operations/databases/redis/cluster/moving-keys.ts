@@ -60,7 +60,8 @@ export async function keepKeys(session: Session, from: Node, to: Node, slots: re
 
 /** Counts the keys of a batch whose ends have both run all the time. A shortfall is recorded beside the copy. */
 async function isComplete(session: Session, holder: Node, target: Node): Promise<boolean> {
-  const before: Census = JSON.parse(await movingKeys(session, holder, 'census'));
+  const printed = await movingKeys(session, holder, 'census');
+  const before: Census = JSON.parse(/^census:(.*)/m.exec(printed)?.[1] ?? '');
   const missing = await missingSince(session, before, holder, target);
   if (missing > 0) await movingKeys(session, holder, 'record-missing', `${missing}`);
   return missing === 0;
