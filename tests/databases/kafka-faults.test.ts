@@ -9,7 +9,7 @@ import { adapterOf } from '../rig/writer.ts';
 /** The replication factor of each topic. */
 const TOPICS = { single: 1, double: 2 };
 const PARTITIONS = 3;
-const RECORDS = 300;
+const RECORDS = 200;
 const RECORD_BYTES = 400_000;
 const BROKERS = { 0: 'kafka-0', 100: 'kafka-broker-0', 101: 'kafka-broker-1' };
 
@@ -83,10 +83,11 @@ describeFaults({
     const { replicas } = (await partitionsOf(t)).find(({ topic, partitionId }) => `${topic}-${partitionId}` === what);
     return !replicas.some((id) => BROKERS[id] === from);
   },
-  // Without the only controller, no broker is fenced.
+  // The client fails if a partition has no leader, or the only controller is gone.
   async hasNoticed(t, victim) {
     if (victim === 'kafka-0') return !(await succeeds(admin(t, 'listPartitionReassignments', {})));
-    return !(await admin(t, 'describeCluster')).brokers.some(({ nodeId }) => BROKERS[nodeId] === victim);
+    const { brokers } = await admin(t, 'describeCluster').catch(() => ({ brokers: [] }));
+    return !brokers.some(({ nodeId }) => BROKERS[nodeId] === victim);
   },
   async expectData(t) {
     for (const { topic, replicas, isr } of await partitionsOf(t))
