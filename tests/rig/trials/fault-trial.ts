@@ -71,7 +71,8 @@ function placeAlone({ metadata, spec }): void {
 
 function hasRestarted(before, now): boolean {
   const [{ restartCount, state }] = now.status.containerStatuses;
-  const isNew = now.metadata.uid !== before.metadata.uid || restartCount > before.status.containerStatuses[0].restartCount;
+  const isNew =
+    now.metadata.uid !== before.metadata.uid || restartCount > before.status.containerStatuses[0].restartCount;
   return isNew && state.running !== undefined;
 }
 
