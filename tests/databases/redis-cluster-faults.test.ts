@@ -49,7 +49,9 @@ async function moving(t: TrialSet, last: Move | undefined): Promise<Move | undef
   const lines = (await t.exec('db-0', ['sh', '-c', AWAIT_MOVE, last?.what ?? 'none', ...hosts])).split('\n');
   const own = lines.find((line) => line.includes('myself'));
   const [, what, arrow, id] = /\[(\d+)-([<>])-(\w+)\]/.exec(own) ?? [];
-  if (what === undefined) return undefined;
+  // The next fault must be noticed by itself.
+  const missesMember = lines.some((line) => line.includes('fail'));
+  if (what === undefined || missesMember) return undefined;
   const podIn = (line: string) => pods.find(({ status }) => line.includes(` ${status.podIP}:`)).metadata.name;
   const other = podIn(lines.find((line) => line.startsWith(id)));
   return arrow === '>' ? { from: podIn(own), to: other, what } : { from: other, to: podIn(own), what };
