@@ -123,6 +123,8 @@ describe.skipIf(kubectl === undefined || !hasPostgres || redis === null)('the ch
     for (const name of ['table postgres."a b".bulk', 'sequence postgres."a b".numbers'])
       expect(warnings.join()).toContain(`unlogged ${name}`);
     await expect(restore(cluster.kube.in('copy'), path)).rejects.toThrow('--accept volatile-data');
+    expect(await harmed(test(path))).toMatchObject({ verified: false, text: expect.stringMatching(/^only a part/) });
+    expect(readFileSync(join(path, 'backup.yaml'), 'utf8')).not.toContain('verifiedAt');
     await sql('drop schema "a b" cascade');
   });
 
@@ -200,6 +202,8 @@ describe.skipIf(kubectl === undefined || !hasPostgres || redis === null)('the ch
     const { path } = await backUp(cluster.kube, 'sts/small', join(home, 'small'));
     await expect(test(path)).rejects.toThrow(/check contents failed: .*expected at least 3000/);
     await expect(restore(cluster.kube, path, '--in-place')).rejects.toThrow(/would not survive.*maxmemory 2mb/);
+    await cluster.kube.ok(['exec', 'small-0', '--', 'redis-cli', 'CONFIG', 'SET', 'requirepass', 'unknown']);
+    await expect(restore(cluster.kube, path, '--in-place')).rejects.toThrow(/small-0 does not answer.*volatile-data/);
   });
 
   it("runs the user's queries", async () => {

@@ -18,9 +18,11 @@ const succeeds = (kube: Kube, pod: string, script: string) =>
   kube.ok(['exec', pod, '--', 'sh', '-c', script]).then(
     () => true,
     (error) =>
-      /denied|is locked|authentication failed|not permitted/i.test(error.message) ? false : Promise.reject(error),
+      /denied|is locked|authentication failed|not permitted|not authorized/i.test(error.message)
+        ? false
+        : Promise.reject(error),
   );
-const USERS = ['rotated', 'locked', 'dropped'];
+const USERS = ['rotated', 'locked', 'dropped', 'demoted'];
 
 const mysqlFamily = (name: string, replicas: number) => ({
   name,
@@ -34,6 +36,7 @@ const mysqlFamily = (name: string, replicas: number) => ({
     .map((user) => `create user ${user} identified by 'old'; grant select on s.* to ${user};`)
     .join(''),
   change: `alter user rotated identified by 'new'; alter user locked account lock; drop user dropped; alter user secured require ssl;
+    revoke select on s.* from demoted;
     create table s.later (n int); create user added identified by 'new'; grant select on s.later to added; grant select on s.* to added`,
   logsIn: (kube: Kube, user: string, password: string) =>
     succeeds(
@@ -55,7 +58,7 @@ const SUBJECTS = [
     ask: (kube: Kube, text: string) => psqlIn(kube, 'postgres-0', text),
     create: `create role readers; grant select on t to readers;
       ${USERS.map((user) => `create user ${user} password 'old' in role readers;`).join('')}`,
-    change: `alter role rotated password 'new'; alter role locked nologin; drop role dropped;
+    change: `alter role rotated password 'new'; alter role locked nologin; drop role dropped; revoke readers from demoted;
       create user added password 'new' valid until '2999-01-01' in role readers`,
     logsIn: (kube: Kube, user: string, password: string) =>
       succeeds(kube, 'postgres-0', `PGPASSWORD=${password} psql -h $POD_IP -U ${user} postgres -c 'table t'`),
@@ -69,8 +72,9 @@ const SUBJECTS = [
     write: (kube: Kube) => evaluate(kube, 'mongodb-0', 'db.items.insertOne({ _id: 1 }).acknowledged'),
     count: (kube: Kube) => evaluate(kube, 'mongodb-0', 'db.items.countDocuments()'),
     ask: (kube: Kube, text: string) => evaluate(kube, 'mongodb-0', `${text}; 1`),
-    create: ['rotated', 'dropped'].map((user) => mongoUser(user, 'old')).join(''),
-    change: `db.changeUserPassword('rotated', 'new'); db.dropUser('dropped'); ${mongoUser('added', 'new')}`,
+    create: ['rotated', 'dropped', 'demoted'].map((user) => mongoUser(user, 'old')).join(''),
+    change: `db.changeUserPassword('rotated', 'new'); db.dropUser('dropped'); db.revokeRolesFromUser('demoted', ['read']);
+      ${mongoUser('added', 'new')}`,
     logsIn: (kube: Kube, user: string, password: string) =>
       succeeds(
         kube,
@@ -126,7 +130,7 @@ async function expectOtherWays(subject: Subject, kube: Kube, path: string, kept:
   await kube.ok(['scale', 'sts/postgres', '--replicas=0']);
   await kube.ok(['wait', '--for=delete', 'pod/postgres-0', '--timeout=300s']);
   const { warnings } = await harmed(restore(kube, path, '--in-place'));
-  expect(warnings.join()).toMatch(/could not be asked.* login of (locked|dropped)\W+(and )?(locked|dropped)(,|$)/);
+  expect(warnings.join()).toMatch(/could not be asked.* login of ((locked|dropped|demoted)\W*(and )?){3}(,|$)/);
   expect(await logsIn(kube, 'rotated', 'newest')).toBe(true);
 
   await restore(kube, path, '--in-place', '--old-secrets');
@@ -142,7 +146,7 @@ async function expectOtherWays(subject: Subject, kube: Kube, path: string, kept:
   await ask(kube, "alter role rotated password 'new'");
   await expect(restore(kube, copy.path, '--in-place')).rejects.toThrow('--accept other-data');
   const ofFiles = await harmed(restore(kube, copy.path, '--in-place', '--accept=other-data'));
-  expect(ofFiles.warnings.join()).toMatch(/accounts differ.* login of rotated(,|$)/);
+  expect(ofFiles.warnings.join()).toMatch(/an earlier login of rotated\./);
 }
 
 it.for(SUBJECTS)('restores the data of a $name, and not its old passwords', async (subject, {

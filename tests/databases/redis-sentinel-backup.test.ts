@@ -96,7 +96,7 @@ describe.skipIf(!kubectl || !image)('the backup of Redis with separate Sentinels
   it('names a user that a restore in place has not kept', async () => {
     for (const member of [0, 1]) await cli(rig.source, member, 'ACL SETUSER app on >later');
     const { warnings } = await harmed(restore(rig.source.kube, path, '--in-place'));
-    expect(warnings.join()).toMatch(/accounts differ.* login of app(,|$)/);
+    expect(warnings.join()).toMatch(/lacks the later account of app\./);
   });
 
   it('is restored after the loss of its source', async () => {

@@ -11,12 +11,23 @@ const volatileAmong = (omissions: readonly Omission[]): readonly string[] =>
 const volatileIn = ({ status }: Backup): readonly string[] => volatileAmong(status.inventory?.notSaved ?? []);
 
 /** A backup without such rows is partial. */
-export function reportUnsavedRows(context: Context, survey: Survey | null): void {
-  if (survey === null || survey.volatile.length === 0) return;
-  const lack = `the backup leaves out ${listed(survey.volatile)}`;
+function reportLack(context: Context, names: readonly string[]): void {
+  if (names.length === 0) return;
+  const lack = `the backup leaves out ${listed(names)}`;
   if (context.accepted?.includes('volatile-data')) context.warn('accepted', lack);
   else reportPartial(context, lack);
 }
+
+export const reportUnsavedRows = (context: Context, survey: Survey | null): void =>
+  reportLack(context, survey?.volatile ?? []);
+
+/** A test does not pass such a backup. `missing` is what the restored server has shown. */
+export const reportUntestedRows = (context: Context, backup: Backup, missing: readonly Omission[]): void =>
+  reportLack(context, [...new Set([...volatileIn(backup), ...volatileAmong(missing)])]);
+
+/** Whether the backup lacks such rows, and the user has not accepted that. */
+export const lacksRows = ({ accepted = [] }: Context, backup: Backup): boolean =>
+  volatileIn(backup).length > 0 && !accepted.includes('volatile-data') && !accepted.includes('partial-backup');
 
 /** @throws OperationError if the restored database would lack such rows */
 export function checkNoVolatileRows(context: Context, backup: Backup): void {

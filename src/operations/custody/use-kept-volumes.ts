@@ -199,7 +199,8 @@ export async function useWorkloadVolumes(options: UseVolumesOptions, given: Oper
   const context = accepting(lending(contextOf(given)), { ...options, accept });
   const { set, logins, kept } = await locked(context, 'use', options, async (found) => ({
     set: found.set,
-    logins: found.set && (await loginsToKeep(context, found.set)),
+    // During a swap no database is in service, whose logins could be newer.
+    logins: found.set && !isSwapping(found.set, found.sets) ? await loginsToKeep(context, found.set) : undefined,
     kept: await putIntoService(found, options),
   }));
   const lock = lockFor('use', options);
@@ -212,7 +213,7 @@ export async function useWorkloadVolumes(options: UseVolumesOptions, given: Oper
   if (manifest.spec.replicas === 0)
     context.note(`${workload} is scaled to 0, as it was when these volumes were replaced`);
   else await withSwapLock(context, lock, null, (within) => confirmUse(within, options, manifest, kept, set?.createdAt));
-  if (logins !== undefined) await reportOldLogins(context, namespace, manifest, logins);
+  if (logins !== undefined && manifest.spec.replicas !== 0) await reportOldLogins(context, namespace, manifest, logins);
   return { workload, ...(kept && { kept: setName(kept) }), warnings: context.warnings };
 }
 

@@ -107,8 +107,11 @@ export interface BackupProfile {
   readonly logins?: {
     /**
      * Prints a row for each account: `account`, its name in hex, 00 and its host or database in hex, 1 if it may log in,
-     * and its credentials as one word. A row `identity` has the database's own ID, and a row `safeguard` a setting
-     * that protects all connections. Anything else is only for `write`.
+     * and its credentials as one word. A row `identity` has the database's own ID. Anything but that and the
+     * following rows is only for `write`.
+     * - `object`, its ID, and its name if that lasts longer: something that a privilege or a safeguard can concern.
+     * - `privilege`, its holder's name in hex, what it allows as one word, and the IDs and names of its objects.
+     * - `safeguard`, its description, and optionally the IDs and names of its objects, and its value.
      */
     readonly read: Command;
     /**

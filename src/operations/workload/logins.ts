@@ -1,11 +1,12 @@
-// Reads who can log in to a running database, and with what. The result has password hashes, and must stay in memory.
+// Reads who can log in to a running database, with what, and to do what. The result has password hashes, and must stay in
+// memory.
 import { type Context, SILENT } from '../base/context.ts';
 import { backupMethodOf } from '../databases/backup-methods.ts';
 import type { Workload } from './database.ts';
 import { findLeader } from './leader.ts';
 import { memberOf, rowsOf } from './transfer/member.ts';
 
-interface DatabaseAccount {
+export interface DatabaseAccount {
   readonly user: string;
   /** Tells apart the accounts of one name, such as those of MySQL for different hosts. */
   readonly key: string;
@@ -13,25 +14,69 @@ interface DatabaseAccount {
   readonly credentials: string;
 }
 
+/** Identifies objects. An `id` holds within one identity of the database, and a `name` also across an upgrade. */
+export interface Keys {
+  readonly id: readonly string[];
+  readonly name: readonly string[];
+}
+
+/** A privilege or a safeguard. It can only be compared with a database that has all of its objects. */
+export interface Rule {
+  /** The holder of a privilege, or the description of a safeguard. */
+  readonly label: string;
+  readonly value: string;
+  readonly objects: Keys;
+}
+
 export interface Logins {
   readonly identity: string | undefined;
+  readonly version: string | null;
   readonly accounts: readonly DatabaseAccount[];
-  /** The settings that protect all connections. */
-  readonly safeguards: readonly string[];
+  readonly objects: Keys;
+  readonly privileges: readonly Rule[];
+  /** The settings that restrict all connections, or the rows of a table. */
+  readonly safeguards: readonly Rule[];
   /** What the database's `logins.read` has printed. */
   readonly text: string;
 }
 
-function parseLogins(text: string): Logins {
+const fromHex = (hex: string): string => Buffer.from(hex, 'hex').toString();
+
+const keysOf = (id = '', name = id): Keys => ({
+  id: id.split(',').filter(Boolean),
+  name: name.split(',').filter(Boolean),
+});
+
+export function parseLogins(text: string, version: string | null): Logins {
   const rows = rowsOf(text);
-  const accounts = rows.flatMap(([kind, name = '', place, state, credentials = '']) =>
-    kind === 'account'
-      ? { user: Buffer.from(name, 'hex').toString(), key: `${name} ${place}`, logsIn: state === '1', credentials }
-      : [],
-  );
-  const safeguards = rows.flatMap(([kind, setting = '']) => (kind === 'safeguard' ? setting : []));
-  return { identity: rows.find(([kind]) => kind === 'identity')?.[1], accounts, safeguards, text };
+  const fieldsOf = (kind: string) => rows.flatMap(([first, ...fields]) => (first === kind ? [fields] : []));
+  const objects = fieldsOf('object').map(([id, name]) => keysOf(id, name));
+  return {
+    identity: fieldsOf('identity')[0]?.[0],
+    version,
+    accounts: fieldsOf('account').map(([name = '', place, state, credentials = '']) => ({
+      user: fromHex(name),
+      key: `${name} ${place}`,
+      logsIn: state === '1',
+      credentials,
+    })),
+    objects: { id: objects.flatMap(({ id }) => id), name: objects.flatMap(({ name }) => name) },
+    privileges: fieldsOf('privilege').map(([holder = '', value = '', id, name]) => ({
+      label: fromHex(holder) || 'PUBLIC',
+      value,
+      objects: keysOf(id, name),
+    })),
+    safeguards: fieldsOf('safeguard').map(([label = '', id, name, value = label]) => ({
+      label,
+      value,
+      objects: keysOf(id, name),
+    })),
+    text,
+  };
 }
+
+export const hasLogins = ({ profile }: Pick<Workload, 'profile'>): boolean =>
+  backupMethodOf(profile)?.logins !== undefined;
 
 /** Undefined if the database cannot be asked, or has no command for it. */
 export async function readLogins(context: Context, { set, profile }: Workload): Promise<Logins | undefined> {
@@ -39,31 +84,9 @@ export async function readLogins(context: Context, { set, profile }: Workload): 
   if (profile === undefined || command === undefined) return undefined;
   try {
     const { facts } = await findLeader({ ...context, ...SILENT }, set, profile);
-    return parseLogins(await memberOf(context, set, profile, facts.name).text(command));
+    return parseLogins(await memberOf(context, set, profile, facts.name).text(command), facts.version ?? null);
   } catch {
     context.signal.throwIfAborted();
     return undefined;
   }
-}
-
-/** The users of the accounts that may log in. */
-export const usersOf = (accounts: readonly DatabaseAccount[]): readonly string[] => [
-  ...new Set(accounts.flatMap(({ user, logsIn }) => (logsIn ? user : []))),
-];
-
-/** The accounts that only `one` has. */
-export const onlyIn = (one: Logins, other: Logins): readonly DatabaseAccount[] =>
-  one.accounts.filter(({ key }) => !other.accounts.some((each) => each.key === key));
-
-/** The users that both have, and that can log in to only one of them, or with other credentials. */
-export function changedUsers(one: Logins, other: Logins): readonly string[] {
-  const differs = ({ key, logsIn, credentials }: DatabaseAccount, each: DatabaseAccount): boolean =>
-    each.key === key && (each.logsIn !== logsIn || (logsIn && each.credentials !== credentials));
-  const changed = one.accounts.filter((account) => other.accounts.some((each) => differs(account, each)));
-  return [...new Set(changed.map(({ user }) => user))];
-}
-
-export function reportLostSafeguards(context: Context, before: Logins, after: Logins): void {
-  for (const setting of before.safeguards.filter((each) => !after.safeguards.includes(each)))
-    context.harm('exposed-data', `the replaced database had ${setting}, and this one does not. Set it again`);
 }

@@ -11,7 +11,7 @@ import { outcomeOfError } from '../proof/check-errors.ts';
 import { allowingDeletions, compareContents, compareReadings, countedIn, type Outcome } from '../proof/contents.ts';
 import { DURABLE_WRITE, outcomeOfWrite, outcomeWithoutWrite } from '../proof/durable-write.ts';
 import type { Check } from '../proof/evidence.ts';
-import { reportLaterRows } from '../volatile-rows.ts';
+import { reportLaterRows, reportUntestedRows } from '../volatile-rows.ts';
 import { restoreAccess } from './driver.ts';
 import { loaderOf, locationsOf } from './load.ts';
 import { protectReplaced } from './record.ts';
@@ -131,7 +131,7 @@ async function placement(
   // Update the list of data that was not restored. The log replay can add to it. For example, it may create an unlogged
   // table, whose rows are in neither the backup nor the log.
   if (journal.state.logPieces > 0) found.missing = missing;
-  if (!target.test) reportLaterRows(context, stored.backup, found.missing ?? []);
+  (target.test ? reportUntestedRows : reportLaterRows)(context, stored.backup, found.missing ?? []);
   const elsewhere = data.find(({ volume }) => !storage.writable.includes(volume ?? ''));
   if (elsewhere !== undefined) return failed(`the database uses ${elsewhere.path}, which this restore did not fill`);
   const { contents, log } = stored.backup.status;

@@ -5,6 +5,7 @@ import type { Omission } from '../../workload/survey.ts';
 import { referenceTo } from '../../workload/workload.ts';
 import { type Backup, type Consistency, scopeOf } from '../format.ts';
 import { type Evidence, evidenceOf, verifies, weakestEvidence } from '../proof/evidence.ts';
+import { lacksRows } from '../volatile-rows.ts';
 import { type Check, LOG_CONTENTS } from './checks.ts';
 import type { CopySelection } from './copy-label.ts';
 import type { Request } from './plan.ts';
@@ -94,6 +95,7 @@ interface Outcome extends Pick<RestoreResult, 'startedAt' | 'rtoSeconds' | 'hold
   readonly test: boolean;
   readonly subject: string;
   readonly isLogUnproved?: boolean;
+  readonly isPartial?: boolean;
   readonly checks: readonly Check[];
   /** What the workload did, such as "became Ready". If it was not started, `stopped` gives the reason. */
   readonly did: string | { readonly stopped: string };
@@ -101,15 +103,26 @@ interface Outcome extends Pick<RestoreResult, 'startedAt' | 'rtoSeconds' | 'hold
   readonly resumedAt: number | undefined;
 }
 
-function summaryOf({ backup, at, test, subject, did, resumedAt, isLogUnproved, checks, ...figures }: Outcome) {
+function summaryOf({
+  backup,
+  at,
+  test,
+  subject,
+  did,
+  resumedAt,
+  isLogUnproved,
+  isPartial,
+  checks,
+  ...figures
+}: Outcome) {
   const { startedAt, rtoSeconds, holdsUntil } = figures;
   const passed = checks.flatMap(({ name, result }) => (result === 'passed' ? name : []));
   const isLive = isOfLiveFiles(backup.status.consistency, passed);
   const evidence = backup.status.contents?.altered === undefined && !isLive ? figures.evidence : 'none';
-  const onlyBaseVerified = verifies(evidence) && isLogUnproved;
-  const verified = verifies(evidence) && !isLogUnproved;
+  const onlyBaseVerified = verifies(evidence) && isLogUnproved && !isPartial;
+  const verified = verifies(evidence) && !isLogUnproved && !isPartial;
   const [verdict, scope] = verifies(evidence)
-    ? [verified ? 'verified' : 'only the base was verified', scopeOf(backup)]
+    ? [verified ? 'verified' : `only ${isPartial ? 'a part' : 'the base'} was verified`, scopeOf(backup)]
     : evidence === 'counted'
       ? ['counted', 'counted contents (values not compared)']
       : ['contents unknown', isLive ? 'files that may be torn' : 'unchecked contents'];
@@ -153,6 +166,7 @@ export function resultOf(run: Run): RestoreResult {
     staysStopped ?? (commands === undefined && set.spec.replicas === 0 ? 'it is scaled to zero' : undefined);
   const did = stopped === undefined ? (commands === undefined ? 'became Ready' : 'answered') : { stopped };
   const subject = `${namespace}/${set.metadata.name}`;
+  const backup = withOmissions(stored.backup, found.missing);
   return {
     path: stored.address,
     namespace,
@@ -161,7 +175,7 @@ export function resultOf(run: Run): RestoreResult {
     ...(safetyCopy && safetyCopy !== stored.address && { safetyCopy }),
     ...(swap && { keptVolumes: `${set.metadata.name}-${swap.kept}` }),
     ...summaryOf({
-      backup: withOmissions(stored.backup, found.missing),
+      backup,
       at,
       test,
       subject,
@@ -171,6 +185,7 @@ export function resultOf(run: Run): RestoreResult {
       rtoSeconds,
       evidence,
       isLogUnproved,
+      isPartial: lacksRows(context, backup),
       checks: found.checks,
       ...heldBy(run),
     }),

@@ -81,7 +81,7 @@ function databaseSteps(target: DatabaseTarget, { stored, pieces, at, verify, und
     ),
     ...when(commands.adoptPassword && (target.objects.some(isSecret) || keepsLogins({ target, undoes })), {
       name: 'password',
-      description: 'give the data the present passwords',
+      description: `give the data the present passwords${keepsLogins({ target, undoes }) ? ' and privileges' : ''}`,
       run: on(target, async (run) => {
         await notePresentLogins(run);
         await updatePassword(run);
@@ -154,7 +154,7 @@ export function loadingSteps(planned: Planned): readonly Step[] {
   ];
 }
 
-function workloadSteps({ target, verify, stored, pieces }: Planned): readonly Step[] {
+function workloadSteps({ target, verify, stored }: Planned): readonly Step[] {
   const { set, test, staysStopped } = target;
   const finish = (description: string): readonly Step[] =>
     when(!test, { name: 'finish', description, run: startOthers });

@@ -1,12 +1,22 @@
 # shellcheck shell=sh
-# Prints the files below $2 in which a server has stored a password.
-cd "$2" || exit 0
-find . -maxdepth 4 \( -name base -o -name pg_wal \) -prune -o -type f \( -name 'master*.info' -o -name postgresql.auto.conf -o -name recovery.conf \
-  -o -name '*pgpass' -o -name 'redis*.conf' -o -name 'valkey*.conf' -o -name 'sentinel*.conf' \) -print 2>/dev/null | while IFS= read -r file; do
-  case $file in
-    *.info) sed -n 6p "$file" | grep -q . ;;
-    *pgpass) grep -qE '^([^#:][^:]*:)([^:]*:){3}.' "$file" ;;
-    *) grep -qE "^((archive|restore)_command.*(SECRET|PASSWORD|TOKEN)[A-Z_]*=[^\$ ]|primary_conninfo.*(password *=|://[^/@ ]*:[^/@ ]*@)|(requirepass|masterauth|primaryauth|sentinel auth-pass) +\"?[^\" ])" "$file" ;;
-  esac 2>/dev/null && printf '%s\n' "${file#./}"
+# Prints the files below $2 in which a server has stored a password. It runs as the user that copies the files, so what
+# it may not read is not copied either. Any other failure fails the search.
+cd "$2" && command -v find >/dev/null || exit
+has_password() {
+  case $1 in
+    *.info) line=$(sed -n 6p "$1") || return 2; [ -n "$line" ] ;;
+    *pgpass) grep -qE '^([^#:][^:]*:)([^:]*:){3}.' "$1" ;;
+    *my.cnf) grep -qE "^ *password *= *['\"]?[^'\" ]" "$1" ;;
+    *) grep -qE "^ *((archive|restore)_command.*(SECRET|PASSWORD|TOKEN)[A-Z_]*=[^\$ ]|primary_conninfo.*(password *=|://[^/@ ]*:[^/@ ]*@)|(requirepass|masterauth|primaryauth|sentinel auth-pass) +\"?[^\" ])" "$1" ;;
+  esac
+}
+find . -type f \( -name 'master*.info' -o -name 'postgresql*.conf' -o -name recovery.conf -o -name '*pgpass' -o -name '*my.cnf' \
+  -o -name 'redis*.conf' -o -name 'valkey*.conf' -o -name 'sentinel*.conf' \) 2>/dev/null | while IFS= read -r file; do
+  [ -r "$file" ] || continue
+  has_password "$file"
+  case $? in
+    0) printf '%s\n' "${file#./}" ;;
+    1) ;;
+    *) exit 1 ;;
+  esac
 done
-exit 0

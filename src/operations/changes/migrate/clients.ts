@@ -10,6 +10,7 @@ import { unlessForbidden } from '../../base/reads.ts';
 import { listed, plural } from '../../base/text.ts';
 import { aliasSpec, type Backend } from '../../custody/migration/aliases.ts';
 import { keyOfObject, liveBelongings } from '../../custody/migration/belongings.ts';
+import { whyNotKeepable } from '../../custody/migration/helm-release.ts';
 import { accepts, flagFor, type RiskId } from '../../custody/risks.ts';
 import type { Part } from '../../custody/swap/volume-set.ts';
 import { configurationOf } from '../../workload/configuration.ts';
@@ -105,8 +106,10 @@ export async function planServices(
   const replicas = (parts: readonly Part[]): number =>
     parts.reduce((sum, { workload }) => sum + (workload.spec.replicas ?? 1), -1);
   const user = losesName ? await userOfPodName(run, source) : undefined;
+  const unkept = await Promise.all(aliases.map((each) => whyNotKeepable(run.context, run.options.namespace, each)));
   const risks = [
     ...accepted(run, 'broken-connections', user, "Give it the Service's name first"),
+    ...unkept.flatMap((harm) => accepted(run, 'broken-connections', harm, 'Add that Service to the new manifests')),
     aliases.length > 0 &&
       `${plural(aliases, 'Service')} ${listed(aliases.map(nameOf), 8)} will lead to the new server from now on`,
     losesName && `the pod's own DNS name ${hostOf(source.set)} goes away`,

@@ -97,11 +97,12 @@ export async function redirectServices(
     };
     const alias = { ...recorded, metadata: { ...metadata, annotations }, spec };
     await (live === null ? context.client.create(services, alias) : context.client.update(services, alias));
-    if (!(await keepThroughUninstall(context, incoming.namespace, alias).catch(() => false)))
-      context.warn(
-        'next-step',
-        `Helm's record could not be changed, so keep Service ${nameOf(alias)} out of any helm uninstall`,
-      );
+    // Clients are waiting, so a failure does not stop the swap.
+    await keepThroughUninstall(context, incoming.namespace, alias).catch(({ message }: Error) => {
+      const loss = `helm uninstall will delete Service ${nameOf(alias)}, because Helm's record could not be changed: ${message}`;
+      if (context.accepted?.includes('broken-connections')) context.warn('accepted', loss);
+      else context.harm('locked-out', loss);
+    });
   }
 }
 

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { parseAllDocuments } from 'yaml';
-import { withKeptService } from './helm-release.ts';
+import { whyNotKeepable, withKeptService } from './helm-release.ts';
 
 const object = (kind: string, name: string, more = '') =>
   `---\n# Source: chart/templates/all.yaml\nkind:   ${kind}\nmetadata:\n  name: ${name}\n${more}`;
@@ -15,4 +15,18 @@ it.each(['', '  annotations:\n', '  annotations: {a: b}\n'])('marks only the one
     'helm.sh/resource-policy': 'keep',
   });
   expect(withKeptService(kept, 'db')).toBe(kept);
+});
+
+it.each([
+  [{ writable: 'shop', configMaps: [] }, {}, undefined],
+  [{ writable: 'other', configMaps: [] }, {}, 'you may not list secrets in namespace shop'],
+  [{ writable: 'shop', configMaps: [] }, { 'helm.toolkit.fluxcd.io/namespace': 'flux' }, 'in namespace flux'],
+  [{ writable: 'shop', configMaps: [{}] }, {}, 'it is in a ConfigMap'],
+])('foresees a record that it cannot change: %j, %j', async ({ writable, configMaps }, labels, cause) => {
+  const client = {
+    create: async (_, { spec }) => ({ status: { allowed: spec.resourceAttributes.namespace === writable } }),
+    list: async () => ({ items: configMaps }),
+  };
+  const service = { metadata: { name: 'db', labels, annotations: { 'meta.helm.sh/release-name': 'app' } } };
+  expect(await whyNotKeepable({ client }, 'shop', service)).toEqual(cause && expect.stringContaining(cause));
 });

@@ -2,9 +2,10 @@
 
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { parseDocument } from 'yaml';
-import { SECRETS } from '../../../client/resources.ts';
+import { CONFIG_MAPS, SECRETS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import type { Context } from '../../base/context.ts';
+import { deniedAmong, permissions } from '../../workload/permissions.ts';
 
 const RELEASE_ANNOTATION = 'meta.helm.sh/release-name';
 export const KEEP_POLICY = { 'helm.sh/resource-policy': 'keep' };
@@ -23,23 +24,41 @@ export const withKeptService = (manifest: string, name: string): string =>
     })
     .join('');
 
-/** Keeps `helm uninstall` from deleting a Service. Resolves with false if the release's record is not in a Secret. */
-export async function keepThroughUninstall(
-  { client }: Context,
-  namespace: string,
-  { metadata }: KubeObject,
-): Promise<boolean> {
+/** Where the record of a Service's release is. Flux keeps it in the namespace of its HelmRelease. */
+function storageOf(namespace: string, { metadata }: KubeObject) {
   const release = metadata.annotations?.[RELEASE_ANNOTATION];
-  if (release === undefined) return true;
-  const secrets = { ...SECRETS, namespace };
-  const labelSelector = `owner=helm,name=${release},status!=superseded`;
-  const { items } = await client.list<KubeObject>(secrets, { labelSelector });
+  if (release === undefined) return undefined;
+  return {
+    release,
+    namespace: metadata.labels?.['helm.toolkit.fluxcd.io/namespace'] ?? namespace,
+    query: { labelSelector: `owner=helm,name=${release},status!=superseded` },
+  };
+}
+
+/** Says why `keepThroughUninstall` could not protect the Service. */
+export async function whyNotKeepable(context: Context, at: string, service: KubeObject): Promise<string | undefined> {
+  const storage = storageOf(at, service);
+  if (storage === undefined) return undefined;
+  const { release, namespace, query } = storage;
+  const harm = (cause: string): string =>
+    `uninstalling release ${release} would delete Service ${service.metadata.name}, because Helm's record cannot be changed: ${cause}`;
+  const denied = await deniedAmong(context, permissions({ ...SECRETS, namespace }, 'list', 'update'));
+  if (denied !== undefined) return harm(`${denied} in namespace ${namespace}`);
+  const { items } = await context.client.list<KubeObject>({ ...CONFIG_MAPS, namespace }, query);
+  return items.length > 0 ? harm('it is in a ConfigMap') : undefined;
+}
+
+/** Keeps `helm uninstall` from deleting a Service. */
+export async function keepThroughUninstall({ client }: Context, at: string, service: KubeObject): Promise<void> {
+  const storage = storageOf(at, service);
+  if (storage === undefined) return;
+  const secrets = { ...SECRETS, namespace: storage.namespace };
+  const { items } = await client.list<KubeObject>(secrets, storage.query);
   for (const secret of items) {
     const record = JSON.parse(gunzipSync(Buffer.from(atob(secret.data.release), 'base64')).toString());
-    const manifest = withKeptService(record.manifest, metadata.name ?? '');
+    const manifest = withKeptService(record.manifest, service.metadata.name ?? '');
     const encoded = btoa(gzipSync(JSON.stringify({ ...record, manifest })).toString('base64'));
     if (manifest !== record.manifest)
       await client.update(secrets, { ...secret, data: { ...secret.data, release: encoded } });
   }
-  return items.length > 0;
 }

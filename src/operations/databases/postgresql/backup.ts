@@ -18,9 +18,9 @@ import limitWal from './limit-wal.sh?raw' with { type: 'text' };
 import load from './load.sh?raw' with { type: 'text' };
 import loadWal from './load-wal.sh?raw' with { type: 'text' };
 import { LOGIN } from './login.ts';
+import { READ_LOGINS, WRITE_LOGINS } from './logins.ts';
 import markSql from './mark.sql?raw' with { type: 'text' };
 import programs from './programs.sh?raw' with { type: 'text' };
-import readLoginsSql from './read-logins.sql?raw' with { type: 'text' };
 import recover from './recover.sh?raw' with { type: 'text' };
 import recoverSql from './recover.sql?raw' with { type: 'text' };
 import recoveryTarget from './recovery-target.sh?raw' with { type: 'text' };
@@ -43,7 +43,6 @@ import target from './target.sh?raw' with { type: 'text' };
 import unreplayable from './unreplayable.sh?raw' with { type: 'text' };
 import verifyFiles from './verify-files.sh?raw' with { type: 'text' };
 import { walKeepSize } from './wal-keep-size.ts';
-import writeLogins from './write-logins.sh?raw' with { type: 'text' };
 
 /** Builds a command that runs in the container of the running server. */
 export const inServer = (scripts: readonly string[], ...args: readonly string[]): readonly string[] =>
@@ -133,8 +132,8 @@ export const postgresqlBackup: BackupProfile = {
   archivesItself: ({ archive_mode: mode = 'off' }) => mode !== 'off',
   adoptPassword: onRoles(assign('REPLICATION_ROLE', REPLICATION_ROLE), adoptPassword),
   logins: {
-    read: inServer([assign('SCRIPT', readLoginsSql), 'database=postgres', 'run_sql "$SCRIPT"']),
-    write: onRoles(writeLogins),
+    read: inServer(READ_LOGINS),
+    write: onRoles(...WRITE_LOGINS),
   },
   accounts: [
     login('PATRONI_SUPERUSER_PASSWORD', 'PATRONI_SUPERUSER_USERNAME', 'postgres'),

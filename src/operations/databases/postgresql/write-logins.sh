@@ -1,39 +1,28 @@
 # shellcheck shell=sh disable=SC2154
-# Gives the roles of the recovered files the logins on stdin, and the files its pg_hba.conf.
-# A role that was dropped stays, because it may own objects.
+# Gives the recovered files the logins and privileges on stdin.
 # Before PostgreSQL 13 the files are not recovered yet, and cannot be changed.
 read -r others
 input=$(cat)
-rules=$(printf '%s\n' "$input" | sed -n "s/^rules$tab\([0-9a-f]*\)\$/\1/p")
-rows=$(printf '%s\n' "$input" | LC_ALL=C sed -n "s/^account$tab\([0-9a-z, $tab-]*\)\$/('\1'),/p")
 [ "${major%%.*}" -ge 13 ] || exit 0
-text() { printf "convert_from(decode(%s, 'hex'), 'SQL_ASCII')" "$1"; }
-change_roles "do \$\$ declare account record; role_name text; names text[] = '{}'; grants text[] = '{}'; each_grant text[]; file oid; begin
-  if '$others' = 'lock' and '$rules' <> '' then
-    file = lo_from_bytea(0, decode('$rules', 'hex'));
-    perform lo_export(file, 'pg_hba.conf'), lo_unlink(file);
-  end if;
-  for account in select $(text 'f[1]') as name, f[3] = '1' as logs_in, $(text 'f[4]')::json as login, f[5] as options, f[6] as roles
-    from (values ${rows%,}) given (line), string_to_array(line, chr(9)) f
-  loop
-    names = names || account.name;
-    if not exists (select from pg_authid where rolname = account.name) then
-      execute format('create role %I %s', account.name, account.options);
-      foreach role_name in array coalesce(string_to_array(account.roles, ','), '{}') loop
-        grants = grants || array[[$(text role_name), account.name]];
-      end loop;
-    end if;
-    execute format('alter role %I %s password %L', account.name, case when account.logs_in then 'login' else 'nologin' end, account.login->>'password');
-    continue when account.login->>'until' = 'infinity' and (select rolvaliduntil is null from pg_authid where rolname = account.name);
-    execute format('alter role %I valid until %L', account.name, (account.login->>'until')::timestamp at time zone 'UTC');
-  end loop;
-  if cardinality(grants) > 0 then
-    foreach each_grant slice 1 in array grants loop
-      continue when not exists (select from pg_authid where rolname = each_grant[1]);
-      execute format('grant %I to %I', each_grant[1], each_grant[2]);
-    end loop;
-  end if;
-  for role_name in select rolname from pg_authid where '$others' = 'lock' and rolcanlogin and rolname <> all (names) loop
-    execute format('alter role %I nologin password null', role_name);
-  end loop;
-end \$\$;" "$@"
+unhex() { for byte in $(printf %s "$1" | sed 's/../& /g'); do printf '%b' "\\0$(printf %o "0x$byte")"; done; }
+# with_rows PATTERN SQL: prints the statements that put the matching rows into the table `given`, and then run SQL.
+with_rows() {
+  rows=$(printf '%s\n' "$input" | LC_ALL=C grep -E "$1" | LC_ALL=C grep -x "[0-9A-Za-z,/* $tab-]*" || :)
+  printf "create temporary table given as select string_to_array(line, chr(9)) as f from regexp_split_to_table('%s', chr(10)) line; analyze given;\n\n%s" "$rows" "$2"
+}
+identity=$(printf '%s\n' "$input" | sed -n "s/^identity$tab\([0-9a-f]*\).*/\1/p")
+ssl=$(cat postgresql.conf postgresql.auto.conf 2>/dev/null | sed -nE "s/^[[:space:]]*ssl[[:space:]=]+'?([A-Za-z0-9]*).*/\1/p" | tail -n 1)
+set -- "$@" -c search_path=pg_catalog -c jit=off -c "perdure.others=$others" -c "perdure.identity=$identity" -c "perdure.ssl=$ssl"
+
+files=$(printf '%s\n' "$input" | sed -n "s/^file$tab\([0-9a-f]*\)$tab.*/\1/p")
+# The server would create them readable for all, and then refuse to load such a key.
+for file in $files; do
+  # shellcheck disable=SC2016
+  [ "$others" != lock ] || $as sh -c 'mkdir -p "$(dirname "$1")" && touch "$1"' sh "./$(unhex "$file")"
+done
+change_roles "$(with_rows "^(account|file|tls|privilege${tab}[0-9a-f]*${tab}member/)" "$ROLES_SQL")" "$@"
+
+for each in $(printf '%s\n' "$said" | sed -n 's/.*perdure-database \([0-9]*\) \([0-9a-f]*\)$/\1|\2/p'); do
+  database=$(unhex "${each#*|}")
+  change_roles "$(with_rows "^account|^privilege$tab.*$tab($each)/" "$PRIVILEGES_SQL")" "$@" -c synchronous_commit=off
+done

@@ -1,17 +1,12 @@
-// A restore in place gives the restored data the logins of the database that it replaces, and confirms that it has them.
+// A restore in place gives the restored data the logins and privileges of the database that it replaces, and confirms
+// that it has them.
 import { Readable } from 'node:stream';
 import { failedTo } from '../../../base/context.ts';
 import { listed } from '../../../base/text.ts';
 import { backupMethodOf } from '../../../databases/backup-methods.ts';
+import { onlyIn, reportOldAccess } from '../../../workload/compare-logins.ts';
 import { type Workload, workloadOf } from '../../../workload/database.ts';
-import {
-  changedUsers,
-  type Logins,
-  onlyIn,
-  readLogins,
-  reportLostSafeguards,
-  usersOf,
-} from '../../../workload/logins.ts';
+import { type Logins, readLogins } from '../../../workload/logins.ts';
 import type { Member, Values } from '../../../workload/transfer/member.ts';
 import { currentOf } from '../in-place.ts';
 import type { Run } from '../run.ts';
@@ -37,9 +32,12 @@ export async function notePresentLogins(run: Run): Promise<void> {
 }
 
 /** A database that was reinstalled never had the backup's accounts, so it has not dropped them. */
-function descendsFromBackup({ target, stored }: Run, { identity }: Logins): boolean {
-  const saved = stored.backup.status.contents?.identity;
-  return target.replacesSource === true && (identity === undefined || saved === undefined || identity === saved);
+function descendsFromBackup({ target, stored }: Run, { identity, version }: Logins): boolean {
+  const { contents, version: savedVersion } = stored.backup.status;
+  const hasOtherIdentity = identity !== undefined && contents?.identity !== undefined && identity !== contents.identity;
+  // A major upgrade gives PostgreSQL a new identity.
+  const wasUpgraded = Number.parseInt(version ?? '', 10) > Number.parseInt(savedVersion ?? '', 10);
+  return target.replacesSource === true && (!hasOtherIdentity || wasUpgraded);
 }
 
 export async function writePresentLogins(run: Run, loader: Member, locations: Values): Promise<void> {
@@ -64,24 +62,14 @@ export async function confirmLogins(run: Run, workload: Workload, hasSecret: (us
   const areInData = backupMethodOf(target.profile)?.logins?.write !== undefined;
   const { hasPresentLogins, safetyCopy, replaced } = journal.state;
   const isReturn = run.stored.address === (safetyCopy ?? replaced?.databaseCopy);
-  const isUnknown = present === undefined && areInData && target.replacesSource && !hasPresentLogins && !isReturn;
-  if (present === undefined && !isUnknown) return;
+  const needsNoComparison = !target.replacesSource || hasPresentLogins || isReturn;
+  if (present === undefined && needsNoComparison) return;
   const restored = await readLogins(context, workload);
-  if (restored === undefined) {
-    const text = 'the accounts of the restored database could not be read, so they may have the logins of the backup';
-    return context.harm('wrong-result', text);
-  }
-  const report = (users: readonly string[], why: string): void => {
-    const open = users.filter((user) => !hasSecret(user));
-    if (open.length > 0)
-      context.harm('exposed-data', `${why}. Repeat any change since the backup to the login of ${listed(open, 8)}`);
-  };
-  if (present === undefined)
-    return report(usersOf(restored.accounts), 'the replaced database could not be asked for its accounts');
-  reportLostSafeguards(context, present, restored);
-  const dropped = descendsFromBackup(run, present) ? onlyIn(restored, present) : [];
-  const differing = [...changedUsers(present, restored), ...usersOf([...onlyIn(present, restored), ...dropped])];
-  report([...new Set(differing)], 'some accounts differ from those of the replaced database');
+  // A server that is down has no other users than those of its configuration, which a restore keeps.
+  if (present === undefined && restored !== undefined && !areInData) return;
+  const isDescendant = present !== undefined && descendsFromBackup(run, present);
+  reportOldAccess(context, { before: present, after: restored, isDescendant, hasSecret });
+  const dropped = present && restored && isDescendant ? onlyIn(restored, present) : [];
   const locked = new Set(dropped.flatMap(({ user, logsIn }) => (logsIn ? [] : user)));
   if (locked.size > 0)
     context.note(`the replaced database had dropped ${listed([...locked], 8)}, whose login stays off`);

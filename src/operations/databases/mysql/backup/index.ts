@@ -17,6 +17,7 @@ import logins from './logins.sh?raw' with { type: 'text' };
 import physicalLoad from './physical-load.sh?raw' with { type: 'text' };
 import physicalSave from './physical-save.sh?raw' with { type: 'text' };
 import physicalSurvey from './physical-survey.sh?raw' with { type: 'text' };
+import privileges from './privileges.sh?raw' with { type: 'text' };
 import readLogins from './read-logins.sh?raw' with { type: 'text' };
 import rowsSed from './rows.sed?raw' with { type: 'text' };
 import rowsSql from './rows.sql?raw' with { type: 'text' };
@@ -37,7 +38,10 @@ function accountCommands(flavor: Flavor, isLogged: boolean): Pick<BackupProfile,
     onFiles(flavor, 'password', `is_logged=${Number(isLogged)}`, temporaryAccount, ...scripts);
   return {
     adoptPassword: onAccounts(adoptPassword),
-    logins: { read: inServer(flavor, [logins, readLogins]), write: onAccounts(logins, writeLogins) },
+    logins: {
+      read: inServer(flavor, [logins, privileges, readLogins]),
+      write: onAccounts(logins, privileges, writeLogins),
+    },
   };
 }
 

@@ -1,27 +1,48 @@
 # shellcheck shell=sh disable=SC2154
-# Gives the accounts of the restored files the logins on stdin. An account that was dropped is locked, because it may be
-# the definer of a view or routine. $is_logged is as in adopt-password.sh.
+# Gives the accounts of the restored files the logins and privileges on stdin. An account that was dropped is locked, and
+# keeps its privileges, because it may be the definer of a view or routine. $is_logged is as in adopt-password.sh.
 read -r others
+present=$work/present
+(umask 077 && cat >"$present")
 session="SET NAMES utf8mb4; SET sql_mode = '', time_zone = '+00:00', sql_log_bin = $is_logged;"
 key="CONCAT(HEX(user), ',00', HEX(host))"
-existing=$(sql -e "SELECT $key FROM $accounts" </dev/null)
-changes='' given="''" is_new=false
-while IFS= read -r line; do
-  case $line in
-    account"$tab"*)
-      name=$(printf '%s\n' "$line" | cut -f 2) host=$(printf '%s\n' "$line" | cut -f 3) credential=${line##*"$tab"}
-      is_new=false given="$given, '$name,$host'"
-      changes="$changes SET @login = CONVERT(X'$credential' USING utf8mb4); UPDATE $accounts SET $set_login WHERE $key = '$name,$host';"
-      printf '%s\n' "$existing" | grep -qxF "$name,$host" && continue
-      is_new=true
-      printf '%s\n' "$session SET @create = CONCAT('CREATE USER ', QUOTE(CONVERT(X'$name' USING utf8mb4)), '@',
-        QUOTE(CONVERT(X'${host#00}' USING utf8mb4)), ' ACCOUNT LOCK');
-        PREPARE creation FROM @create; EXECUTE creation;" | sql
-      ;;
-    # A grant fails if the restored data lacks its table or routine.
-    ?*) ! "$is_new" || printf '%s %b;\n' "$session" "$line" | sql >/dev/null 2>&1 || : ;;
-  esac
+quoted() { printf "QUOTE(CONVERT(X'%s' USING utf8mb4))" "$1"; }
+create() { printf '%s\n' "$session SET @create = CONCAT($1); PREPARE creation FROM @create; EXECUTE creation; ${2:-}" | sql; }
+
+sed -n "s/^role$tab//p" "$present" | while read -r name; do
+  create "'CREATE ROLE IF NOT EXISTS ', $(quoted "$name")" "DELETE FROM mysql.roles_mapping WHERE user = '$account';"
 done
-[ "$others" != lock ] || changes="$changes UPDATE $accounts SET $lock WHERE $clients AND $key NOT IN ($given);"
+existing=$(sql -e "SELECT $key FROM $accounts" </dev/null)
+changes='' given="''"
+while IFS=, read -r name host _ credential; do
+  given="$given, '$name,$host'"
+  changes="$changes SET @login = CONVERT(X'$credential' USING utf8mb4); UPDATE $accounts SET $set_login WHERE $key = '$name,$host';"
+  printf '%s\n' "$existing" | grep -qxF "$name,$host" ||
+    create "'CREATE USER ', $(quoted "$name"), '@', $(quoted "${host#00}"), ' ACCOUNT LOCK'"
+done <<ACCOUNTS
+$(sed -n "s/^account$tab//p" "$present" | tr "$tab" ,)
+ACCOUNTS
+
+read_own() { printf '%s\n' "$session $privileges" | sql >"$work/own"; }
+# only_in FILE OTHER: prints the privileges of FILE that OTHER lacks.
+only_in() { grep '^privilege' "$1" | grep -vxFf "$2" || :; }
+# run_statements 1|2: runs the statements that grant, or revoke, the privileges on stdin. One can fail, for example for a
+# table that the restored data lacks. The restore compares the result afterwards.
+run_statements() {
+  { echo "$session" && cut -f 3 | cut -d / -f "$1" | sed "s/.*/SELECT CONCAT(X'&', ';');/" | sql --raw && echo 'FLUSH PRIVILEGES;'; } |
+    sql --force >/dev/null 2>&1 || :
+}
+if [ "$others" = lock ]; then
+  changes="$changes UPDATE $accounts SET $lock WHERE $clients AND $key NOT IN ($given);"
+  read_own
+  only_in "$work/own" "$present" | while IFS= read -r row; do
+    objects=${row##*"$tab"}
+    if grep -qxF "object$tab${objects%,*}" "$present" && grep -qxF "object$tab${objects#*,}" "$present"; then printf '%s\n' "$row"; fi
+  done | run_statements 2
+fi
+# Revoking a privilege on a table also revokes it on the table's columns.
+read_own
+only_in "$present" "$work/own" | run_statements 1
+rm "$present" "$work/own"
 change_accounts "$session $changes FLUSH PRIVILEGES;"
 stop
