@@ -285,6 +285,27 @@ webhooks:
         expression: authorizer.serviceAccount('perdure', 'perdure-operator').group('apps').resource('statefulsets').namespace(request.namespace).check('patch').allowed()
       - name: partition-is-managed
         expression: has(oldObject.metadata.annotations) && 'perdure.dev/partition' in oldObject.metadata.annotations
+  # Without the operator, a pending rollout keeps its last status. Pipelines would take a new one for success.
+  - name: rollout.perdure.dev
+    admissionReviewVersions: [v1]
+    sideEffects: None
+    failurePolicy: Fail
+    timeoutSeconds: 3
+    clientConfig: { service: { name: perdure-operator, namespace: perdure, path: /mutate } }
+    namespaceSelector:
+      matchExpressions: [{ key: kubernetes.io/metadata.name, operator: NotIn, values: [kube-system, kube-public, kube-node-lease] }]
+    rules:
+      - { apiGroups: [apps], apiVersions: [v1], resources: [statefulsets/status], operations: [UPDATE], scope: Namespaced }
+    matchConditions:
+      - name: in-a-served-namespace
+        expression: authorizer.serviceAccount('perdure', 'perdure-operator').group('apps').resource('statefulsets').namespace(request.namespace).check('patch').allowed()
+      - name: partition-is-managed
+        expression: has(oldObject.metadata.annotations) && 'perdure.dev/partition' in oldObject.metadata.annotations
+      - name: rollout-is-pending
+        expression: >-
+          object.status.?updatedReplicas.orValue(0) < object.status.replicas
+          && (object.status.?currentRevision.orValue('') != object.status.?updateRevision.orValue('')
+          || oldObject.status.?conditions.orValue([]).exists(c, c.type == 'Reconciling'))
 ---
 # RBAC cannot limit a patch to some fields. Without this, the operator could make its webhooks see and change any object.
 apiVersion: admissionregistration.k8s.io/v1

@@ -1,7 +1,9 @@
 // `restore --in-place` and `volumes use` on the real control plane, with simulated nodes and time.
 
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { BACKUP_SCHEDULES, RUN_NOW_ANNOTATION } from '../../src/operations/base/backup-schedule.ts';
 import { DATA_POLICIES } from '../../src/operations/base/data-policy.ts';
+import { BACKUP_SCHEDULE_CRD } from '../../src/operations/crds/backup-schedule.ts';
 import { DATA_POLICY_CRD } from '../../src/operations/crds/data-policy.ts';
 import { afterSafetyCopy } from '../../src/operations/custody/decide.ts';
 import { readLedger, updateLedger } from '../../src/operations/custody/ledger.ts';
@@ -1018,4 +1020,14 @@ describe('manifests that changed an immutable field since the backup', () => {
     await replaceWith(workload({ serviceName: 'other' }));
     expect(await warnings()).toMatch(/former serviceName.*perdure recreate/);
   });
+});
+
+it('has the schedule take a backup of the volumes that return', async () => {
+  await install();
+  const { keptVolumes } = await run(restore, inPlace());
+  await cluster.apply(BACKUP_SCHEDULE_CRD);
+  const spec = { statefulSet: 'db', store: 'pvc:backups', serviceAccountName: 'db', backup: { schedule: '0 3 * * *' } };
+  await cluster.client.create(here(BACKUP_SCHEDULES), { metadata: { name: 'db' }, spec });
+  await run(useVolumes, { name: keptVolumes, discard: true });
+  expect((await get(BACKUP_SCHEDULES)).metadata.annotations).toHaveProperty([RUN_NOW_ANNOTATION]);
 });

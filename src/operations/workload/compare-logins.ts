@@ -14,7 +14,7 @@ export interface Replacement {
   readonly hasSecret: (user: string) => boolean;
 }
 
-export interface AccessHarm {
+interface AccessHarm {
   readonly kind: HarmKind;
   readonly text: string;
 }

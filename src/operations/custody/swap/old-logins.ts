@@ -8,7 +8,7 @@ import { liveVersionOf, typed } from '../../workload/objects.ts';
 import { usersWithSecrets } from '../../workload/passwords.ts';
 import type { VolumeSet } from './volume-set.ts';
 
-export interface LoginsToKeep {
+interface LoginsToKeep {
   /** Undefined if the database in service could not be asked. */
   readonly before: Logins | undefined;
 }

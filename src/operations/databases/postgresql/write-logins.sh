@@ -1,4 +1,4 @@
-# shellcheck shell=sh disable=SC2154
+# shellcheck shell=sh disable=SC2154,SC2034
 # Gives the recovered files the logins and privileges on stdin.
 # Before PostgreSQL 13 the files are not recovered yet, and cannot be changed.
 read -r others

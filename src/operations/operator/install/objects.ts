@@ -157,7 +157,10 @@ function adapted(object: KubeObject, setup: OperatorSetup): readonly KubeObject[
       return [{ ...object, metadata: { ...metadata, annotations }, webhooks: all }];
     }
     case 'MutatingWebhookConfiguration': {
-      const all = [...webhooks, ...(values.growth.manifests ? [RESIZE_WEBHOOK] : [])];
+      const wanted = webhooks.filter(
+        (each: Webhook) => each.failurePolicy !== 'Fail' || values.webhook.failClosedWithPolicy,
+      );
+      const all = [...wanted, ...(values.growth.manifests ? [RESIZE_WEBHOOK] : [])];
       return [{ ...object, webhooks: all.map((each) => scoped(each, setup)) }];
     }
     default:
