@@ -175,7 +175,7 @@ describe.skipIf(kubectl === undefined || !hasPostgres || redis === null)('the ch
     await backUp(cluster.kube, 'sts/pg', store);
     const file = `/data/pg/${(await sql("select pg_relation_filepath('damaged')")).trim()}`;
     await cluster.kube.ok(['exec', 'pg-0', '--', 'sh', '-c', `yes | head -c 8192 >>${file}`]);
-    const { warnings, retention } = await backUp(cluster.kube, 'sts/pg', store, '--keep', '1');
+    const { warnings, retention } = await harmed(backUp(cluster.kube, 'sts/pg', store, '--keep', '1'));
     await sql('drop table damaged');
     expect(warnings.join()).toContain('could not read postgres.public.damaged');
     expect(retention.backups).toMatchObject([{ reason: 'Changed' }]);

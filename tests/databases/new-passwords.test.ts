@@ -198,5 +198,5 @@ it.for(SUBJECTS)('restores the data of a $name, and not its old passwords', asyn
   if (supplied) await kube.ok(['create', 'secret', 'generic', name, ...supplied]);
   await restore(kube, path);
   expect(await password()).not.toBe(before);
-  expect(await retry('the last member has the data', () => count(kube))).toBe(1);
+  await retry('the last member has the data', async () => expect(await count(kube)).toBe(1));
 });
