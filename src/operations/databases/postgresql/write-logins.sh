@@ -22,7 +22,8 @@ for file in $files; do
 done
 change_roles "$(with_rows "^(account|file|tls|privilege${tab}[0-9a-f]*${tab}member/)" "$ROLES_SQL")" "$@"
 
+# Only a prepared transaction can hold a lock here, and it will not end.
 for each in $(printf '%s\n' "$said" | sed -n 's/.*perdure-database \([0-9]*\) \([0-9a-f]*\)$/\1|\2/p'); do
   database=$(unhex "${each#*|}")
-  change_roles "$(with_rows "^account|^privilege$tab.*$tab($each)/" "$PRIVILEGES_SQL")" "$@" -c synchronous_commit=off
+  change_roles "$(with_rows "^account|^privilege$tab.*$tab($each)/" "$PRIVILEGES_SQL")" "$@" -c synchronous_commit=off -c lock_timeout=1
 done

@@ -41,7 +41,7 @@ begin
         if entry.grantor is not null then execute format('set local role %s', entry.grantor::regrole); end if;
         execute entry.statement;
         reset role;
-      exception when syntax_error_or_access_rule_violation or feature_not_supported or invalid_grant_operation then null;
+      exception when syntax_error_or_access_rule_violation or feature_not_supported or invalid_grant_operation or lock_not_available then null;
       end;
       commit;
     end loop;
