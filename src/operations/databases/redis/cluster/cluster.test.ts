@@ -9,6 +9,7 @@ import { areReplicated, nextToSettle } from './moving-keys.ts';
 import { type Node, nodeOf } from './nodes.ts';
 import { layoutOf, type Move, nextToLeave, nextToReturn, nextWithoutSource } from './plan.ts';
 import { redisCluster } from './profile.ts';
+import { repairSlots } from './repair.ts';
 import { mayStop, successorOf, whyUnhealthy } from './verdicts.ts';
 
 const peer = (name: string, volume: object = { persistentVolumeClaim: {} }) =>
@@ -144,6 +145,15 @@ describe('the copy of the keys that are moving', () => {
   it('has the keys returned that a restarted source has loaded again', () => {
     const { repair } = next({ 0: { movingKeys, open: [12_288] } });
     expect(repair).toMatchObject({ state: 'stray', slots: [12_288], from: { name: 'db-0' }, to: { name: 'db-3' } });
+  });
+
+  it('tells that source the owner of all those slots before it moves a key', async () => {
+    const sent = [];
+    const members = ['db-0', 'db-3'].map((name) => ({ name, pod: { status: { podIP: name } } }));
+    const exec = async ({ name }, command) => sent.push(`${name} ${command.slice(4).join(' ')}`);
+    await repairSlots({ members, exec }, next({ 0: { movingKeys, open: [12_288, 12_289] } }).repair);
+    expect(sent.slice(0, 2)).toEqual([12_288, 12_289].map((slot) => `db-0 CLUSTER SETSLOT ${slot} NODE id3`));
+    expect(sent.join()).not.toContain('REPLACE');
   });
 
   it('has the slots reassigned that a restarted target has forgotten', () => {

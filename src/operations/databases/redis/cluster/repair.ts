@@ -23,23 +23,26 @@ export function repairBetween(from: Node, to: Node, nodes: readonly Node[]): Rep
 export async function repairSlots(session: Session, { state, slots, from, to }: Repair): Promise<void> {
   const affordable = Math.floor((KEYS_PER_CALL.bytes * from.keys) / Math.max(1, from.dataBytes));
   const count = Math.max(1, Math.min(KEYS_PER_CALL.most, affordable));
-  for (const slot of slots.map(String)) {
-    const setSlot = (node: Node, change: string, { id }: Node): Promise<string> =>
-      run(session, node, 'CLUSTER', 'SETSLOT', slot, change, id);
-    const moveRest = (...options: readonly string[]): Promise<string> =>
-      movingKeys(session, from, 'move-rest', slot, addressOf(session, to), `${count}`, ...options);
-    if (state === 'forgotten') await setSlot(to, 'NODE', to);
-    else if (state === 'stray') {
-      await moveRest();
-      await run(session, from, 'CLUSTER', 'SETSLOT', slot, 'STABLE');
+  const setSlot = (node: Node, slot: number, ...change: readonly string[]): Promise<string> =>
+    run(session, node, 'CLUSTER', 'SETSLOT', `${slot}`, ...change);
+  const moveRest = (slot: number, ...options: readonly string[]): Promise<string> =>
+    movingKeys(session, from, 'move-rest', `${slot}`, addressOf(session, to), `${count}`, ...options);
+  // A node ignores gossip about the slots that it imports. After their owner's failover, it refuses every key until it
+  // has been told the owner of each.
+  const misinformed = state === 'stray' ? from : to;
+  const owner = state === 'unfinished' ? from : to;
+  for (const slot of slots) await setSlot(misinformed, slot, 'NODE', owner.id);
+  if (state === 'forgotten') return;
+  for (const slot of slots) {
+    await setSlot(misinformed, slot, 'IMPORTING', owner.id);
+    if (state === 'stray') {
+      await moveRest(slot);
+      await setSlot(from, slot, 'STABLE');
     } else {
-      // A node ignores gossip about a slot that it imports. After the source's failover, it would stay down without this.
-      await setSlot(to, 'NODE', from);
-      await setSlot(to, 'IMPORTING', from);
-      await setSlot(from, 'MIGRATING', to);
-      await moveRest('REPLACE');
-      await setSlot(to, 'NODE', to);
-      await setSlot(from, 'NODE', to);
+      await setSlot(from, slot, 'MIGRATING', to.id);
+      await moveRest(slot, 'REPLACE');
+      await setSlot(to, slot, 'NODE', to.id);
+      await setSlot(from, slot, 'NODE', to.id);
     }
   }
 }
