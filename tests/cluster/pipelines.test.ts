@@ -4,10 +4,8 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { bed, deleteNamespace, kubeconfig, kubeIn, newNamespace } from '../rig/bed/bed.ts';
-import { fromConda } from '../rig/images/releases.ts';
+import { bed, deleteNamespace, kubeconfig, kubeIn, newNamespace, state } from '../rig/bed/bed.ts';
 import type { Kube } from '../rig/kubectl.ts';
-import { root } from '../rig/paths.ts';
 import { start, stdoutOf } from '../rig/process.ts';
 import { eventually, succeeds, until } from '../rig/waiting.ts';
 
@@ -48,8 +46,8 @@ const ENOUGH = 400;
 const BRIEF = 60;
 
 const chart = mkdtempSync(join(tmpdir(), 'perdure-pipelines-'));
-const judge = process.env.PERDURE_JUDGE ?? join(chart, 'judge');
-const helm3 = fromConda('kubernetes-helm=3.19.0', 'helm');
+const judge = join(state, 'pipelines/judge');
+const helm3 = join(state, 'pipelines/helm');
 
 const upgrade = ({ namespace }: Kube, release: string, ...options: string[]) =>
   start([
@@ -111,15 +109,12 @@ beforeAll(async () => {
   mkdirSync(join(chart, 'templates'));
   writeFileSync(join(chart, 'Chart.yaml'), 'apiVersion: v2\nname: db\nversion: 1.0.0\n');
   writeFileSync(join(chart, 'templates/db.yaml'), TEMPLATE);
-  if (process.env.PERDURE_JUDGE === undefined) {
-    execFileSync('go', ['build', '-o', judge, '.'], { cwd: join(root, 'tests/gitops/judge'), stdio: 'inherit' });
-    writeFileSync(join(chart, '.helmignore'), 'judge\n');
-  }
   await bed('install-operator');
 });
 afterAll(async () => {
-  await bed('uninstall-operator');
+  await kubeIn('perdure').ok(['scale', 'deploy', '--all', '--replicas=1']);
   await Promise.all(Object.keys(WAYS).map(deleteNamespace));
+  await bed('uninstall-operator');
   rmSync(chart, { recursive: true });
 });
 

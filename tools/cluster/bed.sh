@@ -9,6 +9,7 @@
 #   bed.sh install-operator [HELM ARGS]   install or upgrade the chart, with the image that was built last
 #   bed.sh uninstall-operator
 #   bed.sh prepare-adoption     install this checkout's tarball and push the image that adoption.test.ts needs
+#   bed.sh prepare-pipelines    get the programs that pipelines.test.ts needs
 #   bed.sh power-off NODE       cut the node's link, then kill all its processes
 #   bed.sh power-on NODE        start a node again, or add it
 #   bed.sh down                 stop the bed and delete its state
@@ -79,6 +80,7 @@ run_tests() {
   push_operator_image
   push_database_images
   prepare_adoption
+  prepare_pipelines
   run node node_modules/vitest/vitest.mjs run --project cluster --reporter verbose "$@"
 }
 
@@ -98,6 +100,7 @@ case $command in
   on) require_up; in_node "$@" ;;
   build-operator) require_up; push_operator_image ;;
   prepare-adoption) require_up; prepare_adoption ;;
+  prepare-pipelines) require_up; prepare_pipelines ;;
   install-operator) require_up; install_operator "$@" ;;
   uninstall-operator) require_up; uninstall_operator ;;
   power-off) require_up; require_node "${1:-}"; power_off "$1" ;;

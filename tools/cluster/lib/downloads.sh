@@ -47,3 +47,12 @@ download_all() {
   cached "$CACHE/debian/node" debian_layer \
     "containerd runc containernetworking-plugins nftables iptables conntrack iproute2 procps docker-registry buildah"
 }
+
+# Puts Helm 3 and a program with Argo CD's health check into $STATE/pipelines.
+prepare_pipelines() {
+  local helm3=$CACHE/conda/helm-3.19.0
+  cached "$helm3" conda_environment "$helm3" kubernetes-helm=3.19.0
+  mkdir -p "$STATE/pipelines"
+  ln -sf "$helm3/bin/helm" "$STATE/pipelines/helm"
+  go build -C "$CHECKOUT/tests/gitops/judge" -o "$STATE/pipelines/judge" .
+}
