@@ -43,6 +43,8 @@ describe.skipIf(!kubectl || !hasServers)('the logs of earlier releases', () => {
     await expect(save('--log')).rejects.toThrow('kept no usable log');
     expect(await restore(kube, join(store, 'db'), '--test')).toMatchObject({ verified: false, logPieces: 2 });
     await save();
+    await sql('insert into s.t values (9)');
     await save('--log');
+    expect(await restore(kube, join(store, 'db'), '--test')).toMatchObject({ verified: true });
   });
 });

@@ -2,17 +2,21 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { findBackup } from '../../src/operations/backup/restore/find.ts';
 import { logAfter } from '../../src/operations/backup/stored-log.ts';
+import { pause } from '../../src/operations/base/context.ts';
 import { backup, backupLog } from '../../src/operations/index.ts';
 import { keyFileWith } from '../rig/backups/keys.ts';
+import { peek } from '../sequences/containers.ts';
 import { NAMESPACE as namespace } from '../sequences/database.ts';
 import { Process } from '../sequences/process.ts';
 import { Scene } from '../sequences/scene.ts';
 
-/** What happens when a run counts the rows. */
+/** What happens when a run measures. */
 interface Trouble {
   readonly isKilled?: boolean;
   readonly isStalled?: boolean;
   readonly counts?: string;
+  /** How long the survey before each piece takes. */
+  readonly surveyMs?: number;
 }
 
 /** Runs `play` beside a small database that has a backup. */
@@ -22,14 +26,22 @@ async function withDatabase(keyFile: string | undefined, play): Promise<void> {
   const { store, containers, database, world } = scene;
   const options = { namespace, name: 'db', store, keyFile };
   const answer = containers.profileCommand.bind(containers);
+  const exec = containers.exec.bind(containers);
   const begin = store.begin.bind(store);
-  async function run(operation, { isKilled, isStalled, counts }: Trouble = {}) {
+  async function run(operation, { isKilled, isStalled, counts, surveyMs }: Trouble = {}) {
     const process = new Process(scene, { command: 'log' });
     let isCounted = false;
     containers.profileCommand = (pod, words, ...rest) => {
       isCounted ||= words[0] === 'count';
       if (isCounted && isKilled) process.kill();
       return (isCounted && counts) || answer(pod, words, ...rest);
+    };
+    containers.exec = async (target, streams, ...rest) => {
+      const isSurvey = `${target.command} ${streams?.input?.readableLength ? peek(streams.input) : ''}`.includes(
+        'survey',
+      );
+      if (surveyMs && isSurvey) await pause({ clock: world.clock, signal: streams.signal }, surveyMs);
+      return exec(target, streams, ...rest);
     };
     store.begin = async (name) => {
       const draft = await begin(name);
@@ -82,4 +94,11 @@ it.each([
     for (const _ of [1, 2]) expect(await run(backupLog)).toMatchObject({ status: 'completed', isCounted: false });
     await run(backup);
     expect(await run(backupLog)).toMatchObject({ isCounted: true });
+  }));
+
+it('stores a piece first if a measurement that was asked for is slow to begin', () =>
+  withDatabase(undefined, async ({ run, pieces }) => {
+    const measured = (options, context) => backupLog({ ...options, measure: true }, context);
+    expect((await run(measured, { surveyMs: 30_000 })).result.warnings).toEqual([]);
+    expect((await pieces()).map(({ contents }) => contents?.objectCount)).toEqual([undefined, 1]);
   }));

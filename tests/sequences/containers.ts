@@ -22,7 +22,7 @@ export const model = (...words) => ['model', ...words];
 export const sha256 = (text) => createHash('sha256').update(text).digest('hex');
 const WIPE = 'rm -rf {} +';
 
-function peek(input) {
+export function peek(input) {
   const first = input.read();
   if (first !== null) input.unshift(first);
   return String(first);

@@ -24,7 +24,7 @@ import { readText } from './documents.ts';
 import type { Backup } from './format.ts';
 import { hasKeys } from './history/keys.ts';
 import { manifestsOfPiece } from './history/manifests.ts';
-import { beginMeasuring, isSmall, type Measure, type MeasureOptions } from './history/measure.ts';
+import { beginMeasuring, isSmall, type Measure, type MeasureOptions, POSTPONED } from './history/measure.ts';
 import { addMeasurement, withMeasurement } from './history/measurement-file.ts';
 import { checkNotReplaced } from './history/takeovers.ts';
 import { piecesOfLog } from './log-pieces.ts';
@@ -67,7 +67,7 @@ type CheckReach = (shipped: Shipped) => Promise<Windows>;
 
 interface SavedPiece extends Shipped {
   readonly destination: Destination;
-  readonly measure: Measure | undefined;
+  readonly measure: Measure | typeof POSTPONED | undefined;
 }
 
 /** Finishes a run whose piece is stored. Only then is the source measured, so that a stall or a kill costs no log. */
@@ -78,12 +78,16 @@ export async function checkAndMeasure(
   check: CheckReach,
 ): Promise<{ readonly saved: Backup; readonly windows: Windows }> {
   let windows = await check(piece);
-  const measurement = await piece.measure?.();
-  if (measurement === undefined) return { saved: piece.saved, windows };
   const unmeasured = ({ message }: Error): undefined => {
     context.signal.throwIfAborted();
     context.warn('fallback', `the log is saved without its measurement, so a test cannot verify it: ${message}`);
   };
+  if (piece.measure === POSTPONED) {
+    const next = await saveLog(context, options, true).catch(unmeasured);
+    return next === undefined ? { saved: piece.saved, windows } : checkAndMeasure(context, options, next, check);
+  }
+  const measurement = await piece.measure?.();
+  if (measurement === undefined) return { saved: piece.saved, windows };
   let last: SavedPiece | undefined = piece;
   if (measurement.marker !== undefined) {
     // The log must reach the place of the measurement.
@@ -128,8 +132,8 @@ async function checkKeysOfBase(
   });
 }
 
-/** Saves one piece. Pass the result to `checkAndMeasure`. */
-export async function saveLog(context: Context, options: LogOptions): Promise<SavedPiece> {
+/** Saves one piece. Pass the result to `checkAndMeasure`. `isLogStored`: this run has already saved one. */
+export async function saveLog(context: Context, options: LogOptions, isLogStored = false): Promise<SavedPiece> {
   const destination = await openDestination(options);
   const workload = await withServer(context, await readWorkload(context, options));
   const source = await openSource(context, workload).catch((error: unknown) => {
@@ -199,7 +203,7 @@ export async function saveLog(context: Context, options: LogOptions): Promise<Sa
     present: await manifestsOfPiece(context, source, backup, destination),
   };
   const isCheap = options.measure !== false && isSmall(backup, previous && (await withMeasurement(store, previous)));
-  const measure = await beginMeasuring(context, source, options, isCheap);
+  const measure = await beginMeasuring(context, source, options, { isCheap, isLogStored });
   const saved = await savePiece(context, archive, log).catch(interrupted);
   return { store, saved, firstBase, backups: bases, slots, recalled, destination, measure };
 }

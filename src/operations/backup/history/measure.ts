@@ -37,6 +37,9 @@ export function isSmall(base: Backup, previous: Backup | undefined): boolean {
 /** Call it once the piece is stored. A measurement with a marker is at a later place in the log than that piece's end. */
 export type Measure = () => Promise<Measurement>;
 
+/** The state of the source took too long to note, and the user wants the measurement. It needs a piece of its own. */
+export const POSTPONED = 'postponed';
+
 /** Notes the state of the source, with which a later count can tell the rows that the piece must have. */
 async function begin(context: Context, source: Source, valueChecksums: boolean): Promise<Measure> {
   const { set, profile, commands, leader, member } = source;
@@ -63,8 +66,8 @@ export async function beginMeasuring(
   context: Context,
   source: Source,
   { measure, valueChecksums = false }: MeasureOptions,
-  isCheap: boolean,
-): Promise<Measure | undefined> {
+  { isCheap, isLogStored }: { readonly isCheap: boolean; readonly isLogStored: boolean },
+): Promise<Measure | typeof POSTPONED | undefined> {
   if (!(measure ?? isCheap)) return undefined;
   const overdue = new AbortController();
   const measuring = { ...context, ...(!measure && SILENT), signal: AbortSignal.any([context.signal, overdue.signal]) };
@@ -92,9 +95,10 @@ export async function beginMeasuring(
     return measurement;
   };
   const checksums = valueChecksums || isCheap || source.commands.log?.isVerbatim === false;
-  // A measurement that the user has asked for may take any time, but not while the piece waits for it.
-  return withinBudget(begin(measuring, limited, checksums)).then(
+  // A measurement that the user has asked for may take any time, but not while the log waits for it.
+  const beginning = begin(measuring, limited, checksums);
+  return (isLogStored ? beginning : withinBudget(beginning)).then(
     (finish) => () => (measure ? finish() : withinBudget(finish())).then(reported, failed),
-    (error: Error) => async () => failed(error),
+    (error: Error) => (measure && overdue.signal.aborted ? POSTPONED : async () => failed(error)),
   );
 }
