@@ -41,7 +41,8 @@ describe.skipIf(!kubectl || !hasServers)('the logs of earlier releases', () => {
     await expect(save('--log')).rejects.toThrow('logs statements');
     await sql('set global binlog_format = ROW');
     await expect(save('--log')).rejects.toThrow('kept no usable log');
-    expect(await restore(kube, join(store, 'db'), '--test')).toMatchObject({ verified: false, logPieces: 2 });
+    const unverified = await restore(kube, join(store, 'db'), '--test').catch((error) => error);
+    expect([unverified.code, JSON.parse(unverified.stdout)]).toMatchObject([2, { verified: false, logPieces: 2 }]);
     await save();
     await sql('insert into s.t values (9)');
     await save('--log');
