@@ -26,11 +26,19 @@ const DOWNTIME: Readonly<Record<Plan['downtime'], string>> = {
   all: 'the whole database is down',
 };
 
-export const planLines = ({ operation, namespace, kind, name, steps, downtime, risks }: Plan): readonly string[] => [
-  `${operation} ${kind === 'Deployment' ? 'deploy' : 'sts'}/${name} in namespace ${namespace}:`,
+export const stepLines = ({
+  steps,
+  downtime,
+  risks,
+}: Pick<Plan, 'steps' | 'downtime' | 'risks'>): readonly string[] => [
   ...steps.map(({ description }, index) => `  ${index + 1}. ${description}`),
   `Downtime: ${DOWNTIME[downtime]}`,
   ...risks.map((risk) => `Note: ${risk}`),
+];
+
+export const planLines = (plan: Plan): readonly string[] => [
+  `${plan.operation} ${plan.kind === 'Deployment' ? 'deploy' : 'sts'}/${plan.name} in namespace ${plan.namespace}:`,
+  ...stepLines(plan),
 ];
 
 export function resultLines(result: Operations.ChangeResult): readonly string[] {

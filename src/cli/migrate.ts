@@ -25,7 +25,7 @@ function doneLines({
       : 'Now apply the new manifests as usual, for example with helm upgrade.',
     'To go back, without the writes since then:',
     `  perdure volumes use ${kept} -n ${namespace}`,
-    "To delete the old volumes, and the old chart's Services:",
+    'To delete the old volumes:',
     `  perdure volumes release ${kept} -n ${namespace}`,
   ];
 }
@@ -71,6 +71,7 @@ export function registerMigrate(program: Command): void {
       .option('--no-backup', 'neither back up nor rehearse')
       .option('--no-rehearsal', 'do not try the migration on a restored copy first')
       .option('--rehearse-only', 'stop after the rehearsal, and print the expected pause and what will differ')
+      .option('--new-backup', 'rehearse on a new backup, and not on that of an earlier rehearsal')
       .option('--checksums', 'compare the contents of all copied files while the database is down'),
   ).action(migrate);
 }

@@ -11,6 +11,7 @@ interface Options extends ReachOptions {
   readonly force?: boolean;
   readonly store?: string;
   readonly discard?: boolean;
+  readonly dryRun?: boolean;
   readonly accept?: readonly RiskId[];
 }
 
@@ -34,11 +35,13 @@ export function registerVolumes(program: Command): void {
   )
     .argument('<name>', NAME)
     .addOption(new OverrideOption('--discard', 'replica-data', 'volatile-data', 'later-writes'))
+    .option('--dry-run', 'make the checks, print the steps and the downtime, and change nothing')
     .action(use);
   withAccept(subcommand('release', 'delete kept volumes'))
     .argument('<name>', NAME)
     .addOption(new OverrideOption('--force', 'only-copy'))
     .option('--store <store>', 'where the safety copy of a restore is; default: where it was written')
+    .option('--dry-run', 'check the proof, print the claims, and delete nothing')
     .action(release);
 }
 
@@ -86,10 +89,17 @@ async function use(name: string, options: Options, command: Command): Promise<vo
     const { namespace = own } = options;
     return {
       namespace,
-      ...(await useVolumes({ namespace, name, discard: options.discard, accept: options.accept }, context)),
+      ...(await useVolumes(
+        { namespace, name, discard: options.discard, accept: options.accept, dryRun: options.dryRun },
+        context,
+      )),
     };
   });
-  const { namespace, workload, kept } = result;
+  const { namespace, workload, kept, plan } = result;
+  if (plan !== undefined) {
+    const { stepLines } = await import('./change.ts');
+    return printResult(options, result, [`Would give ${workload} the volumes ${name} again:`, ...stepLines(plan)]);
+  }
   printResult(options, result, [`${workload} has the volumes ${name} again`, ...keptLines(kept, namespace)]);
 }
 
@@ -97,9 +107,18 @@ async function release(name: string, options: Options, command: Command): Promis
   const [{ releaseVolumes }] = await modules();
   const result = await operate(options, command, (context, own) =>
     releaseVolumes(
-      { namespace: options.namespace ?? own, name, force: options.force, store: options.store, accept: options.accept },
+      {
+        namespace: options.namespace ?? own,
+        name,
+        force: options.force,
+        store: options.store,
+        accept: options.accept,
+        dryRun: options.dryRun,
+      },
       context,
     ),
   );
-  printResult(options, result, [...result.deleted.map((claim) => `deleted claim ${claim}`), `released ${name}`]);
+  const deleted = options.dryRun ? 'would delete' : 'deleted';
+  const released = options.dryRun ? 'would release' : 'released';
+  printResult(options, result, [...result.deleted.map((claim) => `${deleted} claim ${claim}`), `${released} ${name}`]);
 }

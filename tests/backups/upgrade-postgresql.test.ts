@@ -1,3 +1,4 @@
+import { basename } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { CONFIG_MAPS, PERSISTENT_VOLUME_CLAIMS, PODS } from '../../src/client/resources.ts';
 import { cluster, install, LANES, STRIDE, start } from '../rig/backups/shop.ts';
@@ -105,6 +106,24 @@ describe.skipIf(!canRun || !IMAGES.every(canBuild))(
       expect([await state(), await shop.names(PODS)]).toEqual([before, ['db-0']]);
       await shop.run([...other, '--accept=sort-order']);
       expect(await state()).not.toBe(before);
+    });
+
+    it('keeps names that are not ASCII among several encodings, and continues the history of its backups', async (test) => {
+      const shop = await install('names', test, version13());
+      await shop.sql("create role andré login password 'x'");
+      await shop.sql("create database café owner andré template template0 encoding 'LATIN1'");
+      const inCafe = (query: string) => shop.exec('db-0', ['psql', '-U', 'postgres', '-d', 'café', '-qAtc', query]);
+      await inCafe('create table crème as select chr(233) as letter');
+      const state = async () => [
+        await inCafe('select ascii(letter) from crème'),
+        await shop.sql(`select datname, encoding, rolname, rolpassword from pg_database
+          join pg_authid r on r.oid = datdba where datname !~ '^(template|postgres)'`),
+      ];
+      const before = await state();
+      const { backup } = await shop.run(command(shop, '--no-rehearsal'));
+      expect([await major(shop), await state()]).toEqual(['18', before]);
+      const { retention } = await shop.run(['backup', 'sts/db', shop.store, '--keep=1']);
+      expect(retention.backups).toEqual([{ name: basename(backup), reason: 'Outdated' }]);
     });
 
     it('only warns of a table that cannot be analyzed', async (test) => {

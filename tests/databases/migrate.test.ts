@@ -1,5 +1,5 @@
 // `perdure migrate` on real servers, between small manifests of our own. tests/charts has the public charts.
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -124,6 +124,15 @@ describe.skipIf(!kubectl || !hasPostgres)('migrate', { concurrent: true }, () =>
       'deploy/old',
       "create unlogged table orders as select generate_series(1, 500); select pg_create_physical_replication_slot('gone', true)",
     );
+    await kube.ok([
+      'exec',
+      'deploy/old',
+      '--',
+      'sh',
+      '-c',
+      "sed -i '/^default_text_search_config/d' $PGDATA/postgresql.conf",
+    ]);
+    await sql('deploy/old', 'select pg_reload_conf()');
     const next = postgres('new', { ...NEW, args: ['postgres', '-c', 'max_connections=33'] });
     await expect(
       perdure(['migrate', 'deploy/old', '-f', '-', '--dry-run'], postgres('new', { ...NEW, storage: '32Mi' })),
@@ -199,6 +208,36 @@ describe.skipIf(!kubectl || !hasPostgres)('migrate', { concurrent: true }, () =>
     expect(await sql('sts/new', state, name)).toBe(before);
   });
 
+  it('goes back from a Redis that does not tell whether it saves, and keeps its writes', async () => {
+    const { perdure, client } = await install('shell', redis('old', [], OLD));
+    const cli = (workload: string, line: string) => client(workload, 'sh', '-c', `redis-cli "$@" ${line}`, 'sh');
+    const command = ['sh', '-c', 'trap "exit 0" TERM; redis-server --dir /new --requirepass "$REDIS_PASSWORD" & wait'];
+    const { keptVolumes } = await perdure(
+      ['migrate', 'sts/old', '-f', '-', '--no-backup'],
+      redis('new', [], { ...NEW, command, args: [] }),
+    );
+    await cli('sts/new', 'set later 1');
+    const { kept } = await perdure(['volumes', 'use', keptVolumes[0]]);
+    expect(await cli('sts/old', 'exists later')).toBe('0');
+    await perdure(['volumes', 'use', kept]);
+    expect(await cli('sts/new', 'exists later')).toBe('1');
+  });
+
+  it('names the remedy if it has no superuser', async () => {
+    const env = [
+      { name: 'PGDATA', value: '/old/data' },
+      { name: 'POSTGRES_USER', value: 'app' },
+    ];
+    const { kube, perdure } = await install('unprivileged', postgres('old', { ...OLD, env }));
+    const demotion = "update pg_authid set rolsuper = false where rolname = 'app'";
+    await retry('it answers', () =>
+      kube.ok(['exec', 'old-0', '--', 'psql', '-U', 'app', '-d', 'postgres', '-c', demotion]),
+    );
+    await expect(perdure(['migrate', 'sts/old', '-f', '-', '--dry-run'], postgres('new', NEW))).rejects.toThrow(
+      /app is not a superuser.*#if-postgres-has-no-password/,
+    );
+  });
+
   it('undoes a move that would drop keys, and then rehearses and moves Redis', async () => {
     const { kube, perdure, client } = await install('keys', redis('old', ['--appendonly', 'yes', '--save', ''], OLD));
     const cli = (workload: string, line: string) => client(workload, 'sh', '-c', `redis-cli "$@" ${line}`, 'sh');
@@ -222,10 +261,15 @@ describe.skipIf(!kubectl || !hasPostgres)('migrate', { concurrent: true }, () =>
       metadata: { name: 'old' },
       spec: schedule,
     });
-    const result = await perdure(
-      ['migrate', 'sts/old', '-f', '-', `--backup-to=${store}`],
-      redis('new', [], { ...NEW, kind: 'Deployment' }),
-    );
+    const words = ['migrate', 'sts/old', '-f', '-', `--backup-to=${store}`];
+    const backups = () => readdirSync(store).filter((name) => name.startsWith('old-'));
+    await expect(perdure(words, tooSmall)).rejects.toThrow(/the rehearsal failed/);
+    const [first] = backups();
+    await expect(perdure(words, tooSmall)).rejects.toThrow(/the rehearsal failed.*--new-backup/);
+    expect(backups()).toEqual([first]);
+    const result = await perdure(words, redis('new', [], { ...NEW, kind: 'Deployment' }));
+    expect(result.steps.map(({ name }) => name)).toEqual(['rehearse', 'backup', 'cut-over', 'check']);
+    expect(backups().map((name) => join(store, name))).toEqual([join(store, first), result.backup]);
     expect(result.risks).toContain('appendonly changes from "yes" to "no"');
     expect(await cli('deploy/new', 'dbsize')).toBe('4001');
     expect((await kube.json(['get', 'backupschedule', 'old'])).spec.target).toEqual({ deployment: 'new' });

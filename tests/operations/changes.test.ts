@@ -1089,7 +1089,10 @@ describe('after a run that failed', () => {
   }
 
   it('a member that was never Ready can go back to its old volume', async () => {
-    await run(useVolumes, { name: await moveSlowMember() });
+    const name = await moveSlowMember();
+    expect((await run(useVolumes, { name, dryRun: true })).plan.steps).toMatchObject([{ name: 'swap' }]);
+    expect((await get(CLAIMS, 'data-db-0')).spec.storageClassName).toBe('fast');
+    await run(useVolumes, { name });
     expect((await get(CLAIMS, 'data-db-0')).spec.storageClassName).toBe('standard');
     await cluster.advance(5000);
     await expectTidy();

@@ -1,7 +1,7 @@
 // What `perdure migrate` plans and proves, on the simulated cluster of the sequence search.
 import { expect, it } from 'vitest';
 import { STATEFUL_SETS } from '../../src/client/resources.ts';
-import { migrate } from '../../src/operations/index.ts';
+import { migrate, releaseVolumes, useVolumes } from '../../src/operations/index.ts';
 import { NAMESPACE as namespace } from '../sequences/database.ts';
 import { render } from '../sequences/migration/charts.ts';
 import { MigrationScene } from '../sequences/migration/scene.ts';
@@ -17,7 +17,16 @@ async function withRelease(differences, play) {
     const { result } = await process.run((context) => migrate(options, context));
     return (result?.risks ?? process.output).join('\n');
   };
-  await scene.world.clock.settle(scene.install().then(() => play({ scene, dryRun }))).finally(() => scene.stop());
+  const run = async (operation, options, afterWrite = undefined) => {
+    const process = new Process(scene, { command: 'migrate' }, afterWrite);
+    const { status, result } = await process.run((context) => operation({ namespace, ...options }, context));
+    return { status, result, writes: process.writes, output: process.output.join('\n') };
+  };
+  const there = (afterWrite = undefined) =>
+    run(migrate, { name: 'db', store: false, manifests: render('second', setup) }, afterWrite);
+  await scene.world.clock
+    .settle(scene.install().then(() => play({ scene, dryRun, run, there, setup })))
+    .finally(() => scene.stop());
 }
 
 it.for([
@@ -34,4 +43,49 @@ it('names in a dry run the claim of a replica that is down', () =>
     });
     await scene.pass(30_000);
     expect(await dryRun()).toMatch(/no member on data-db-read-0 is seen to follow.*only-copy/);
+  }));
+
+it('refuses in a dry run an image that cannot read the data', () =>
+  withRelease({}, async ({ run, setup }) => {
+    const manifests = JSON.parse(JSON.stringify(render('second', setup)).replace('postgres:16.', 'postgres:15.'));
+    const { status, output } = await run(migrate, { name: 'db', store: false, manifests, dryRun: true });
+    expect(status).toBe('refused');
+    expect(output).toMatch(/cannot read the data of version 16/);
+  }));
+
+it('writes nothing in a dry run of the way back, or of the release', () =>
+  withRelease({}, async ({ scene, run, there }) => {
+    const [name] = (await there()).result.keptVolumes;
+    expect(await run(useVolumes, { name, dryRun: true })).toMatchObject({
+      writes: 0,
+      result: { workload: 'sts/db', plan: { downtime: 'all' } },
+    });
+    expect(await run(releaseVolumes, { name, dryRun: true })).toMatchObject({
+      writes: 0,
+      result: { deleted: [expect.stringMatching(/^data-db-0-.*-old$/)] },
+    });
+    await scene.world.client.delete({ ...STATEFUL_SETS, namespace }, 'store');
+    await scene.pass(30_000);
+    expect(await run(releaseVolumes, { name, dryRun: true })).toMatchObject({ status: 'refused', writes: 0 });
+  }));
+
+it.for([
+  ['killed in its check', true, true],
+  ['killed in its check, with one Service for both charts', true, false],
+  ['complete', false, true],
+])('repairs the Service if the old manifests are applied after a migration that was %s', ([
+  ,
+  isKilled,
+  renamesService,
+]) =>
+  withRelease({ renamesService }, async ({ scene, there, setup }) => {
+    const killInCheck = (_count, process) => isKilled && process.currentStep === 'check' && process.kill();
+    expect((await there(killInCheck)).status).toBe(isKilled ? 'killed' : 'completed');
+    for (const each of render('first', setup)) await scene.apply(each, { force: true });
+    await scene.pass(5000);
+    expect(scene.whyNotWhole()).not.toBeNull();
+    expect(await there()).toMatchObject({ status: 'completed', output: expect.stringContaining('pointed back') });
+    await scene.pass(5000);
+    expect(scene.whyNotWhole()).toBeNull();
+    expect(scene.workload('first')).toBeNull();
   }));

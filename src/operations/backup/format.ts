@@ -128,6 +128,8 @@ export interface Lineage {
   readonly readAt?: string;
   /** Maps the UIDs of the restored workload and its claims to those with which their history began. */
   readonly origins: Readonly<Record<string, string>>;
+  /** Maps the IDs that the database had before its major upgrades to the one that the last of them gave it. */
+  readonly conversions?: Readonly<Record<string, string>> | undefined;
 }
 
 /** The status fields that only log pieces have. `contents` and `marker` are stored as history/measurement-file.ts describes. */

@@ -5,7 +5,7 @@ import { contextOf, OperationError } from '../base/context.ts';
 import { observe, placeOf } from '../custody/custodian.ts';
 import { mayDestroy, upholdsProofs, withoutSupport, withRewindNoted } from '../custody/decide.ts';
 import type { VolumesOptions } from '../custody/kept-volumes.ts';
-import { locked, unmount } from '../custody/kept-volumes.ts';
+import { locked, moversOn, unmount } from '../custody/kept-volumes.ts';
 import { readLedger, updateLedger } from '../custody/ledger.ts';
 import { checkNoPodWaits } from '../custody/migration/placeholders.ts';
 import { successorText } from '../custody/migration/sides.ts';
@@ -14,6 +14,7 @@ import { lossAccepted, superseded } from '../custody/permits.ts';
 import type { RestoreRecord } from '../custody/record.ts';
 import { hasBegunReplacing } from '../custody/record.ts';
 import { accepting, accepts, flagFor } from '../custody/risks.ts';
+import { parkedBindings } from '../custody/swap/bindings.ts';
 import { withProofOf } from '../custody/swap/format-1.ts';
 import { releaseSet } from '../custody/swap/swap.ts';
 import type { VolumeSet } from '../custody/swap/volume-set.ts';
@@ -48,7 +49,7 @@ async function checkSuperseded(
   const ledger = await readLedger(context, placeOf(successor));
   const now = await observe(context, successor, ledger);
   const verdict = mayDestroy(volumeNames(set), withProofOf(set, ledger, now), now);
-  if (verdict.kind === 'unproved')
+  if (verdict.kind === 'unproved' && !options.dryRun)
     await updateLedger(context, placeOf(successor), (latest) => withRewindNoted(latest, now));
   if (verdict.kind === 'unique')
     throw new OperationError(
@@ -102,7 +103,11 @@ async function withdrawSupport(context: Context, set: VolumeSet): Promise<void> 
     await updateLedger(context, { ...place, name }, withoutSupport);
 }
 
-/** Deletes kept claims, and with them the volumes whose reclaim policy is `Delete`. @throws OperationError */
+/**
+ * Deletes kept claims, and with them the volumes whose reclaim policy is `Delete`. After a dry run, `deleted` names the
+ * claims that would be deleted.
+ * @throws OperationError
+ */
 export function releaseVolumes(
   options: ReleaseVolumesOptions,
   given: OperationContext,
@@ -116,6 +121,10 @@ export function releaseVolumes(
       );
     const permit = await permitFor(context, set, options, abandoned);
     await checkNoPodWaits(context, set);
+    if (options.dryRun) {
+      await moversOn(context, set);
+      return { deleted: parkedBindings(set).map(({ claim }) => nameOf(claim)), warnings: context.warnings };
+    }
     await unmount(context, set);
     await withdrawSupport(context, set);
     return { deleted: await releaseSet(context, set, permit), warnings: context.warnings };

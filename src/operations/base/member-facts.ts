@@ -185,6 +185,8 @@ export interface MemberFacts extends SafetyFacts {
   readonly persistent?: boolean | null;
   /** True if the member's last attempt to write its data to disk has failed, as it does on a full volume. */
   readonly cannotSave?: boolean;
+  /** True if the member may not save its data as it stops, but its next start loads what is saved beforehand. */
+  readonly loadsSave?: boolean;
   /** For Redis: whether the member keeps an append-only file. Absent if the profile does not report it. */
   readonly appends?: boolean;
   /**

@@ -13,6 +13,7 @@ import type { Standing } from '../custody/outcome.ts';
 import type { OperationRecord } from '../custody/record.ts';
 import type { Acceptance } from '../custody/risks.ts';
 import type { Swap } from '../custody/swap/volume-set.ts';
+import type { ChangedId } from '../databases/converter.ts';
 import type { Permission } from '../workload/permissions.ts';
 import type { WorkloadKind } from '../workload/workload.ts';
 
@@ -138,6 +139,7 @@ export interface CutOverState {
   readonly id: string;
   /** The identity of the converted or migrated data. */
   readonly identity?: string | undefined;
+  readonly changedId?: ChangedId | undefined;
   /** What the old volumes held when they were copied, and how to read that again. */
   readonly copied?: {
     readonly digests: Readonly<Record<string, string>>;

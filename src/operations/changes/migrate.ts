@@ -19,6 +19,7 @@ import { requestedBytes, suggestJob } from '../base/running-job.ts';
 import { listed, shortened } from '../base/text.ts';
 import { noted, textsOf } from '../base/warning.ts';
 import { abandonedJournal, checkNoRival, type FoundJournal } from '../custody/journal.ts';
+import { isReapplied, undoReapplied, waitingWorkloads } from '../custody/migration/reapplied.ts';
 import { checkNotMigrated, hasSameLayout, latestMigration, successorText } from '../custody/migration/sides.ts';
 import { whyNoRecordsFit } from '../custody/quota.ts';
 import { accepting, accepts, refuseUnlessAccepted } from '../custody/risks.ts';
@@ -33,6 +34,7 @@ import { confirmArrival } from './migrate/arrival.ts';
 import { checkSource } from './migrate/check-source.ts';
 import { changingResults, type Difference, differencesOf } from './migrate/compare.ts';
 import { newParts } from './migrate/destination.ts';
+import { earlierBackup, forgetBackup, rememberBackup } from './migrate/earlier-backup.ts';
 import { newRun, whileLocked } from './migrate/lock.ts';
 import type { Method, MigrateOptions, MigrateResult, MigrationRun } from './migrate/options.ts';
 import { type Rehearsal, rehearse } from './migrate/rehearse.ts';
@@ -85,6 +87,7 @@ async function conclude(run: MigrationRun, kept: VolumeSet): Promise<MigrateResu
   const { dryRun = false } = run.options;
   if (!dryRun) {
     announce(run, CHECK);
+    if (run.journal.isHeld) await undoReapplied(run.context, kept);
     await confirmArrival(run, kept);
   }
   return {
@@ -109,15 +112,19 @@ const withWayBack = <T>(run: MigrationRun, work: () => Promise<T>, abandoned?: F
     throw error;
   });
 
-/** Checks an earlier run's migration. If that run failed in its own check, this one records the outcome, under the lock. */
-const checkAgain = (run: MigrationRun, kept: VolumeSet): Promise<MigrateResult> =>
-  kept.migration?.compared === undefined || run.options.dryRun
-    ? conclude(run, kept)
-    : whileLocked(run, async () => {
-        const latest = await keptBy(run);
-        if (latest?.id !== kept.id) refuse(`another command has used or released ${setName(kept)}. Run this one again`);
-        return conclude(run, latest);
-      });
+/**
+ * Checks an earlier run's migration. That takes the lock if the outcome has not been recorded yet, or if the old manifests
+ * have been applied since.
+ */
+async function checkAgain(run: MigrationRun, kept: VolumeSet): Promise<MigrateResult> {
+  const writes = kept.migration?.compared !== undefined || (await isReapplied(run.context, kept));
+  if (!writes || run.options.dryRun) return conclude(run, kept);
+  return whileLocked(run, async () => {
+    const latest = await keptBy(run);
+    if (latest?.id !== kept.id) refuse(`another command has used or released ${setName(kept)}. Run this one again`);
+    return conclude(run, latest);
+  });
+}
 
 /** Finishes or undoes an interrupted migration. Returns undefined if the source serves again. */
 async function resume(
@@ -194,17 +201,19 @@ async function carryOut(run: MigrationRun, source: Source, method: Method): Prom
   const { context, options, journal } = run;
   const unchanged = `${subjectOf(options)} was not changed`;
   const save = options.store === false ? undefined : backupStep(options.store, options, unchanged);
+  const earlier = rehearses(options) ? await earlierBackup(run, source) : undefined;
+  const saving = save ? [{ name: save.name, description: save.description }] : [];
+  const rehearsing = earlier
+    ? { ...REHEARSE, description: `${REHEARSE.description}. The backup is that of the rehearsal at ${earlier.takenAt}` }
+    : REHEARSE;
+  // The backup from before the migration is always a new one.
+  const savingLater = earlier ? saving : [];
   const cutOver = { name: 'cut-over', description: method.step };
   const unrehearsed = `there is no ${save ? 'rehearsal' : 'backup and no rehearsal'}, so the pause and the changes of settings are not known`;
   const plan: MigrateResult = {
     ...emptyResult(run),
     ...{ to: method.to, profile: source.profile.name, downtime: 'all' },
-    steps: [
-      ...(save ? [{ name: save.name, description: save.description }] : []),
-      ...(rehearses(options) ? [REHEARSE] : []),
-      cutOver,
-      CHECK,
-    ],
+    steps: [...(earlier ? [] : saving), ...(rehearses(options) ? [rehearsing] : []), ...savingLater, cutOver, CHECK],
     risks: textsOf([
       ...noted('accepted', rehearses(options) ? [] : [unrehearsed]),
       ...noted('fact', source.description.note),
@@ -215,15 +224,25 @@ async function carryOut(run: MigrationRun, source: Source, method: Method): Prom
     ]),
   };
   if (options.dryRun) return plan;
-  return withWayBack(run, async () => {
+  const backUp = async (): Promise<void> => {
     if (save !== undefined) announce(run, save);
     await save?.run(run);
-    if (rehearses(options)) announce(run, REHEARSE);
-    const rehearsal = rehearses(options)
-      ? await rehearse(run, source, method).catch(failedTo(context, `${unchanged}, because the rehearsal failed`))
-      : undefined;
+  };
+  const tryOnCopy = async (): Promise<Rehearsal> => {
+    if (earlier === undefined) await rememberBackup(run, source);
+    announce(run, rehearsing);
+    const stale = earlier
+      ? ` on the backup of ${earlier.takenAt} (if you have corrected the data since, pass --new-backup)`
+      : '';
+    return rehearse(run, source, method, earlier?.backup).catch(
+      failedTo(context, `${unchanged}, because the rehearsal failed${stale}`),
+    );
+  };
+  return withWayBack(run, async () => {
+    if (earlier === undefined) await backUp();
+    const rehearsal = rehearses(options) ? await tryOnCopy() : undefined;
     const rest: MigrateResult = {
-      ...{ ...plan, steps: [cutOver, CHECK], backup: journal.state.backup },
+      ...{ ...plan, steps: [...savingLater, cutOver, CHECK], backup: journal.state.backup ?? earlier?.backup },
       ...(rehearsal && {
         risks: [...new Set([...findingsOf(rehearsal), ...plan.risks])],
         expectedPauseSeconds: rehearsal.pauseSeconds,
@@ -241,11 +260,13 @@ async function carryOut(run: MigrationRun, source: Source, method: Method): Prom
     // A Job shows no second plan.
     if (context.job && rehearsal) for (const finding of findingsOf(rehearsal)) context.note(finding);
     await confirm(options, rest);
+    if (earlier !== undefined) await backUp();
+    if (rehearses(options)) await forgetBackup(run);
     announce(run, cutOver);
     const { pauseSeconds, description, notes } = await method
       .run(run)
       .catch((error: unknown) => afterFailure(run, error));
-    const { keptVolumes } = await conclude(run, (await keptBy(run))!);
+    const { keptVolumes, backup } = await conclude(run, (await keptBy(run))!);
     const differences = differencesOf(source.description.setting, description.setting);
     const harmful = accepts(options, 'changed-settings')
       ? []
@@ -254,7 +275,16 @@ async function carryOut(run: MigrationRun, source: Source, method: Method): Prom
       context.harm('wrong-result', `${differenceText(each)}, so queries may give other results`);
     for (const note of [...notes, ...differences.filter((each) => !harmful.includes(each)).map(differenceText)])
       if (!rest.risks.includes(note)) context.note(note);
-    return { ...rest, ...transfersOf(context), steps: plan.steps, done: true, keptVolumes, pauseSeconds, differences };
+    return {
+      ...rest,
+      ...transfersOf(context),
+      steps: plan.steps,
+      done: true,
+      backup,
+      keptVolumes,
+      pauseSeconds,
+      differences,
+    };
   });
 }
 
@@ -281,6 +311,7 @@ export async function migrate(options: MigrateOptions, given: OperationContext):
   );
   const [set, kept] = [await liveSource(run), await keptBy(run)];
   if (set === null) return kept ? checkAgain(run, kept) : refuse(`namespace ${namespace} has no ${subjectOf(options)}`);
+  if (kept && (await waitingWorkloads(context, kept)).length > 0) return checkAgain(run, kept);
   checkNotMigrated(await setsIn(context, namespace), set);
   await checkPermissions(run, rehearses(options));
   const source = await readSource(run, set);

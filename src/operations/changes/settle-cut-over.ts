@@ -2,8 +2,11 @@
 
 import { posix } from 'node:path';
 import { deepEqual } from '../../base/json.ts';
-import { failedTo, OperationError } from '../base/context.ts';
+import { rfc3339 } from '../../base/time.ts';
+import { lineageAfter, lineageOf } from '../backup/history/lineage.ts';
+import { type Context, failedTo, OperationError } from '../base/context.ts';
 import { reason } from '../base/reason.ts';
+import { LINEAGE_ANNOTATION, lastingUid } from '../base/set-identity.ts';
 import { deleteIfMarked } from '../custody/created.ts';
 import { beforeCopying, converted, withStates } from '../custody/decide.ts';
 import { updateLedger } from '../custody/ledger.ts';
@@ -29,7 +32,7 @@ import {
 } from '../custody/swap/volume-set.ts';
 import { Movers } from '../movers/mover.ts';
 import { VOLUMES } from '../movers/mover-pod.ts';
-import { liveVersionOf, putObject, restoreManagers, typed } from '../workload/objects.ts';
+import { addressOf, liveVersionOf, nameOf, putObject, restoreManagers, typed } from '../workload/objects.ts';
 import { HelperLost } from '../workload/pods/lost.ts';
 import { referenceTo } from '../workload/workload.ts';
 import type { CutOverState, Run } from './change.ts';
@@ -131,6 +134,22 @@ async function convertedData(run: Run, swap: Swap, state: CutOverState): Promise
   return isStarted ? 'serving' : 'valid';
 }
 
+/** Marks a workload that was recreated under its name, so that its backups continue the history of the former one. */
+async function continueHistory(context: Context, { incoming, outgoing }: Swap, state: CutOverState): Promise<void> {
+  const { namespace, workload } = incoming;
+  const isNamesake = referenceTo(typed(workload)) === referenceTo(typed(outgoing.workload));
+  const live = isNamesake && !incoming.migration?.external ? await liveVersionOf(context, namespace, workload) : null;
+  if (live === null || outgoing.workloadUid === undefined || lineageOf(live) !== undefined) return;
+  const lineage = lineageAfter({
+    former: { metadata: { ...outgoing.workload.metadata, uid: outgoing.workloadUid } },
+    uid: lastingUid(live) ?? '',
+    changedId: state.changedId,
+    time: rfc3339(context.clock.now()),
+  });
+  const annotations = { [LINEAGE_ANNOTATION]: JSON.stringify(lineage) };
+  await context.client.patch(addressOf(live, namespace), nameOf(live), 'merge', { metadata: { annotations } });
+}
+
 async function startNewVersion({ context, journal }: Run, swap: Swap): Promise<void> {
   const { namespace, workload } = swap.incoming;
   await journal.save({ phase: 'committed', keptVolumes: [setName(swap.outgoing)] });
@@ -142,6 +161,7 @@ async function startNewVersion({ context, journal }: Run, swap: Swap): Promise<v
   else if (live === null || isForOldVersion) await putObject(context, namespace, workload);
   // A killed run may have created the StatefulSet, but not yet given its fields back to their managers.
   else if (deepEqual(live.spec, workload.spec)) await restoreManagers(context, namespace, workload);
+  await continueHistory(context, swap, journal.state.cutOver!);
   await forgetSet(context, swap.incoming);
 }
 

@@ -16,8 +16,13 @@ import { withProofOf } from '../custody/swap/format-1.ts';
 import { warnOfNamedClaims } from '../custody/swap/immutable-fields.ts';
 import { resyncs } from '../custody/swap/replica-sets.ts';
 import { checkWhole } from '../custody/swap/run-swap.ts';
-import { setName, setsIn, type VolumeSet, volumeNames } from '../custody/swap/volume-set.ts';
-import { checkMayServe, type UsedVolumes, useWorkloadVolumes } from '../custody/use-kept-volumes.ts';
+import { replacedIn, setName, setsIn, type VolumeSet, volumeNames } from '../custody/swap/volume-set.ts';
+import {
+  checkMayServe,
+  checkWorkloadVolumes,
+  type UsedVolumes,
+  useWorkloadVolumes,
+} from '../custody/use-kept-volumes.ts';
 import { rulesOf } from '../databases/day-two.ts';
 import { seriesOf, versionIn } from '../databases/upgrade-paths.ts';
 import { allMembers } from '../policy/sets.ts';
@@ -30,7 +35,17 @@ import {
   whyUnhealthy,
 } from '../policy/snapshot.ts';
 import { nameOf, typed } from '../workload/objects.ts';
-import { type ChangeState, inSequence, memberOf, type Run, refuse, type Step, type Work } from './change.ts';
+import { referenceTo } from '../workload/workload.ts';
+import {
+  type ChangePlan,
+  type ChangeState,
+  inSequence,
+  memberOf,
+  type Run,
+  refuse,
+  type Step,
+  type Work,
+} from './change.ts';
 import { planStops } from './gate/evict.ts';
 import { startsFailover } from './gate/failover.ts';
 import type { Judge } from './gate/judge.ts';
@@ -41,6 +56,11 @@ import { runChange } from './run.ts';
 import { isUnreadySince } from './volumes/first-start.ts';
 import { gateBackTo, restartOnVolumes } from './volumes/restart-on.ts';
 import { checkSwap } from './volumes/swap.ts';
+
+export interface UseVolumesResult extends UsedVolumes {
+  /** Present after a dry run. */
+  readonly plan?: Pick<ChangePlan, 'steps' | 'downtime' | 'risks'>;
+}
 
 /** The reason codes with which a DataPolicy holds a database whose leader has lost data. */
 const LOSSES = ['LeaderIdentityChanged', 'LeaderRewound', 'LeaderSuperseded', 'LeaderLostData'];
@@ -155,37 +175,56 @@ async function plan(run: Run, view: View, name: string, discard: boolean): Promi
  * deleted: the result names them in `kept`. After an interruption, repeat the call to finish the swap.
  * @throws OperationError
  */
-export async function useVolumes(options: UseVolumesOptions, given: OperationContext): Promise<UsedVolumes> {
+export async function useVolumes(options: UseVolumesOptions, given: OperationContext): Promise<UseVolumesResult> {
   const context = contextOf(given);
   const { namespace } = options;
   const kept = (await setsIn(context, namespace)).find((each) => setName(each) === options.name);
   const used = await switchVolumes(options, given, kept);
   // The log of the returned data does not continue that of the data which it replaces.
-  if (kept !== undefined) await resumeBackups(context, [{ namespace, set: typed(kept.workload) }], { wereLost: false });
+  if (kept !== undefined && !options.dryRun)
+    await resumeBackups(context, [{ namespace, set: typed(kept.workload) }], { wereLost: false });
   return { ...used, warnings: [...used.warnings, ...context.warnings] };
+}
+
+async function planWorkloadSwitch(
+  options: UseVolumesOptions,
+  context: OperationContext,
+  kept: VolumeSet | undefined,
+): Promise<UseVolumesResult> {
+  const warnings = await checkWorkloadVolumes(options, context);
+  const workload = kept ? referenceTo(typed(kept.workload)) : `sts/${lockFor('use', options).workload}`;
+  const description = kept
+    ? `stop ${referenceTo(typed(replacedIn(kept)))}, keep its volumes, and start ${workload} on ${options.name}`
+    : `finish the interrupted return to ${options.name}`;
+  const risks = kept ? [`${options.name} lacks the writes since ${rfc3339(parseTime(kept.createdAt))}`] : [];
+  return { workload, warnings, plan: { steps: [{ name: 'swap', description }], downtime: 'all', risks } };
 }
 
 async function switchVolumes(
   options: UseVolumesOptions,
   context: OperationContext,
   kept: VolumeSet | undefined,
-): Promise<UsedVolumes> {
-  const { namespace, accept } = options;
+): Promise<UseVolumesResult> {
+  const { namespace, accept, dryRun } = options;
   const discard = accepts(options, 'later-writes');
   const { workload, command } = lockFor('use', options);
   // An interrupted run may have deleted the record already.
   const earlier = kept
     ? null
     : await findJournal<ChangeState>(contextOf(context), { operation: 'change', namespace, workload });
-  if (kept?.member === undefined && earlier?.state.command !== command) return useWorkloadVolumes(options, context);
+  if (kept?.member === undefined && earlier?.state.command !== command)
+    return dryRun ? planWorkloadSwitch(options, context, kept) : useWorkloadVolumes(options, context);
   if (kept !== undefined) checkMayServe(kept);
   const member = kept?.member ?? earlier?.state.disruption?.member;
   const {
     keptVolumes: [displaced],
     warnings,
+    steps,
+    downtime,
+    risks,
   } = await runChange(
     context,
-    { namespace, name: workload, accept },
+    { namespace, name: workload, accept, dryRun },
     {
       operation: 'use',
       isRepair: true,
@@ -196,5 +235,10 @@ async function switchVolumes(
         },
     },
   );
-  return { workload: member ? `pod/${member}` : `sts/${workload}`, ...(displaced && { kept: displaced }), warnings };
+  return {
+    workload: member ? `pod/${member}` : `sts/${workload}`,
+    ...(displaced && { kept: displaced }),
+    ...(dryRun && { plan: { steps, downtime, risks } }),
+    warnings,
+  };
 }

@@ -2,13 +2,14 @@
 // file lists and locks those kept volumes.
 
 import { type Context, contextOf, type OperationContext, OperationError } from '../base/context.ts';
+import type { Pod } from '../base/observed.ts';
 import { unlessForbidden } from '../base/reads.ts';
 import { listed } from '../base/text.ts';
 import { uidsOf } from '../workload/claims.ts';
 import { nameOf, typed } from '../workload/objects.ts';
 import { MOVER_LABEL, podsIn } from '../workload/pods/claims.ts';
 import { referenceTo } from '../workload/workload.ts';
-import { abandonedJournal } from './journal.ts';
+import { abandonedJournal, checkNoRival } from './journal.ts';
 import type { RestoreRecord } from './record.ts';
 import type { Acceptance } from './risks.ts';
 import { parkedBindings } from './swap/bindings.ts';
@@ -45,6 +46,8 @@ export interface VolumesOptions extends Acceptance {
   readonly namespace: string;
   /** The name that `listKeptVolumes` returns. */
   readonly name: string;
+  /** Makes the checks, and changes nothing. */
+  readonly dryRun?: boolean | undefined;
 }
 
 export interface UseVolumesOptions extends VolumesOptions {
@@ -84,21 +87,24 @@ export async function listKeptVolumes(
   return Promise.all(described);
 }
 
+/** The mover pods that still mount the kept claims. @throws OperationError if any other pod mounts them */
+export async function moversOn(context: Context, set: VolumeSet): Promise<readonly Pod[]> {
+  const claims = parkedBindings(set).map(({ claim }) => nameOf(claim));
+  const holders = holdersOf(claims, await podsIn(context, set.namespace));
+  const staying = holders.filter(({ metadata }) => !metadata.deletionTimestamp);
+  const other = staying.find(({ metadata }) => metadata.labels?.[MOVER_LABEL] === undefined);
+  if (other !== undefined)
+    throw new OperationError(`pod ${nameOf(other)} uses a claim of ${setName(set)}. Delete it first`);
+  return staying;
+}
+
 /**
  * Frees the kept claims by deleting the mover pods that still mount them. Such pods are left behind if a restore is
  * killed while it takes its safety copy, the backup of the volumes that it replaced.
  * @throws OperationError if any other pod mounts the claims
  */
 export async function unmount(context: Context, set: VolumeSet): Promise<void> {
-  const { namespace } = set;
-  const claims = parkedBindings(set).map(({ claim }) => nameOf(claim));
-  for (const pod of holdersOf(claims, await podsIn(context, namespace))) {
-    const { metadata } = pod;
-    if (metadata.deletionTimestamp) continue;
-    if (metadata.labels?.[MOVER_LABEL] === undefined)
-      throw new OperationError(`pod ${metadata.name} uses a claim of ${setName(set)}. Delete it first`);
-    await deletePod(context, pod);
-  }
+  for (const pod of await moversOn(context, set)) await deletePod(context, pod);
 }
 
 export interface Locked extends SwapLock {
@@ -114,6 +120,9 @@ export const lockFor = (verb: 'use' | 'release', { namespace, name }: VolumesOpt
   workload: workloadNamedIn(name),
   command: volumesCommand(verb, name, namespace),
 });
+
+/** What `work` gets in place of the lock in a dry run, in which it must not write. */
+const NO_LOCK: SwapLock = { async takeOver() {}, commit() {} };
 
 export async function locked<T>(
   given: Context,
@@ -132,9 +141,13 @@ export async function locked<T>(
       `namespace ${namespace} keeps no volumes named ${name}${sets.length === 0 ? '' : `, but ${listed(sets.map(setName), 8)}`}`,
     );
   };
-  await find(given);
+  const found = await find(given);
   const missing = await missingPermission(given, namespace);
   if (missing !== undefined) throw new OperationError(`${missing}. Nothing was changed`);
+  if (options.dryRun) {
+    await checkNoRival(given, { ...lock, operation: 'restore', locksDatabase: true });
+    return work({ ...NO_LOCK, ...found, context: given, abandoned: journal?.state });
+  }
   return withSwapLock(given, lock, journal, async (context, held) =>
     work({ ...held, context, abandoned: journal?.state, ...(await find(context)) }),
   );

@@ -53,6 +53,14 @@ interface Shortfall {
   readonly standing: Standing;
 }
 
+/** The backup on which a migration was rehearsed. */
+export interface Rehearsed {
+  readonly backup: string;
+  readonly takenAt: string;
+  /** A digest of the store and of the database's configuration at that time. */
+  readonly circumstances: string;
+}
+
 export interface Ledger {
   /** What the leaders had when a change failed. The next change compares them with it. */
   readonly history: readonly KnownData[];
@@ -61,6 +69,7 @@ export interface Ledger {
   readonly volumes: Readonly<Record<string, VolumeState>>;
   readonly successor?: Successor | undefined;
   readonly shortfall?: Shortfall | undefined;
+  readonly rehearsed?: Rehearsed | undefined;
   /** The record could not be parsed, so it is not known whether it had a loss. The next write replaces it. */
   readonly isDamaged?: boolean | undefined;
 }
@@ -95,10 +104,14 @@ function dataOf({
   volumes,
   successor,
   shortfall,
+  rehearsed,
 }: Ledger): Readonly<Record<string, string>> | undefined {
   const keepsVolumes = Object.values(volumes).some((state) => state !== 'returned');
-  if (history.length + losses.length === 0 && !keepsVolumes && shortfall === undefined) return undefined;
-  return { status: JSON.stringify({ history }), custody: JSON.stringify({ losses, volumes, successor, shortfall }) };
+  if (history.length + losses.length === 0 && !keepsVolumes && (shortfall ?? rehearsed) === undefined) return undefined;
+  return {
+    status: JSON.stringify({ history }),
+    custody: JSON.stringify({ losses, volumes, successor, shortfall, rehearsed }),
+  };
 }
 
 async function write(context: Context, place: Place, change: (ledger: Ledger) => Ledger): Promise<void> {

@@ -100,7 +100,7 @@ export const RISKS = {
   },
   'unsupported-upgrade': {
     harm: "The upgrade breaks a rule of the database's vendor. It may stop halfway with no way back, or leave data without replicas.",
-    commands: '`upgrade`',
+    commands: '`upgrade`, `migrate`',
   },
   'unchecked-prerequisite': {
     harm: 'A prerequisite that Perdure cannot check may be unmet, so the upgrade may stop halfway. Check it yourself first.',

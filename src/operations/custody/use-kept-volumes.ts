@@ -18,6 +18,7 @@ import {
   type Locked,
   locked,
   lockFor,
+  moversOn,
   type UseVolumesOptions,
   unmount,
   type VolumesOptions,
@@ -33,7 +34,7 @@ import { loginsToKeep, reportOldLogins } from './swap/old-logins.ts';
 import { checkCanStop } from './swap/preflight.ts';
 import { examineReplicas } from './swap/replica-data.ts';
 import { checkReplicaSets, returnReplicaSets, startReplicaSets, stopReplicaSets } from './swap/replica-sets.ts';
-import { hasAllVolumes, isCommitted } from './swap/run-swap.ts';
+import { checkWhole, hasAllVolumes, isCommitted } from './swap/run-swap.ts';
 import { checkServicesFollow } from './swap/services.ts';
 import { checkSharedPositions, sharedPositionsOf } from './swap/shared-positions.ts';
 import { whyReplicaMayLead } from './swap/stale-replicas.ts';
@@ -94,9 +95,12 @@ export function checkMayServe(set: VolumeSet): void {
 async function checkUse(
   context: Context,
   set: VolumeSet,
+  sets: readonly VolumeSet[],
   options: UseVolumesOptions,
-  isUnfinished: boolean,
 ): Promise<void> {
+  const isUnfinished = isSwapping(set, sets);
+  checkNotMigrated(sets, replacedIn(set), set);
+  if (!set.migration && !isUnfinished) await checkNoSuccessor(context, set.namespace, set.workload);
   const inService = { ...set, workload: replacedIn(set) };
   const workload = referenceTo(typed(inService.workload));
   if (set.isUnused)
@@ -167,9 +171,7 @@ async function putIntoService({ context, set, sets, takeOver, commit }: Locked, 
     commit();
     return void (await startReplicaSets(context, namespace, workload));
   }
-  checkNotMigrated(sets, replacedIn(set), set);
-  if (!set.migration && !isSwapping(set, sets)) await checkNoSuccessor(context, namespace, set.workload);
-  await checkUse(context, set, options, isSwapping(set, sets));
+  await checkUse(context, set, sets, options);
   await unmount(context, set);
   const swap = set.migration && isSwapping(set, sets) ? unfinishedSwap(sets, workload) : undefined;
   const endOtherLock = swap && (await otherLockOf(context, set));
@@ -189,14 +191,29 @@ async function putIntoService({ context, set, sets, takeOver, commit }: Locked, 
   return kept;
 }
 
+function contextFor(options: UseVolumesOptions, given: OperationContext): Context {
+  const accept = [...(options.accept ?? []), ...(options.discard ? (['volatile-data'] as const) : [])];
+  return accepting(lending(contextOf(given), !options.dryRun), { ...options, accept });
+}
+
+/** Makes the checks of `useWorkloadVolumes`, and returns their warnings. @throws OperationError */
+export function checkWorkloadVolumes(options: UseVolumesOptions, given: OperationContext): Promise<readonly string[]> {
+  return locked(contextFor(options, given), 'use', { ...options, dryRun: true }, async ({ context, set, sets }) => {
+    if (set === undefined) return context.warnings;
+    await checkUse(context, set, sets, options);
+    await moversOn(context, set);
+    if (!isSwapping(set, sets)) await checkWhole(context, set);
+    return context.warnings;
+  });
+}
+
 /**
  * Stops the workload, then starts it on kept volumes. The workload gets the configuration that it last had on those
  * volumes. This function waits until the database serves from them.
  * @throws OperationError if a running database may have data that its claims lack, unless `discard` is set
  */
 export async function useWorkloadVolumes(options: UseVolumesOptions, given: OperationContext): Promise<UsedVolumes> {
-  const accept = [...(options.accept ?? []), ...(options.discard ? (['volatile-data'] as const) : [])];
-  const context = accepting(lending(contextOf(given)), { ...options, accept });
+  const context = contextFor(options, given);
   const { set, logins, kept } = await locked(context, 'use', options, async (found) => ({
     set: found.set,
     // During a swap no database is in service, whose logins could be newer.

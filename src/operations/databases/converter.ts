@@ -12,6 +12,8 @@ export interface Converter {
   readonly manager?: FailoverManager;
   /** Matches the manifests of replicas that copy the primary when their volume is empty. */
   readonly clonesPrimary: RegExp;
+  /** What in the running primary stands in the way. The recipe has the same objections. */
+  objections(source: Pick<ConversionSource, 'primary' | 'from' | 'to'>): Promise<readonly Objection[]>;
   /** Queries the running primary. @throws OperationError if its data cannot be converted */
   inspect(source: ConversionSource): Promise<Recipe>;
 }
@@ -52,6 +54,19 @@ export interface ConversionSource {
   readonly isFromChart: boolean;
 }
 
+/** The database's ID before and after a conversion, in the form that backups record. */
+export interface ChangedId {
+  readonly from: string;
+  readonly to: string;
+}
+
+export interface Converted {
+  /** The new ID, as members report it. */
+  readonly identity: string | undefined;
+  readonly changedId: ChangedId | undefined;
+  readonly warning: string | undefined;
+}
+
 /** The conversion of one server. Both containers mount its volumes, and share the directory /perdure-upgrade. */
 export interface Recipe {
   readonly objections: readonly Objection[];
@@ -62,7 +77,7 @@ export interface Recipe {
   readonly printVersion: readonly string[];
   readonly convert: readonly string[];
   /** Reads the database's new identity from the output of `convert`. */
-  outcomeOf(printed: string): { readonly identity: string | undefined; readonly warning: string | undefined };
+  outcomeOf(printed: string): Converted;
   /** Points a container of the upgraded pod template at the converted data. */
   adapt(container: Container): Container;
 }

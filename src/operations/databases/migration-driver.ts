@@ -1,7 +1,7 @@
 // What `perdure migrate` needs to know about a database. changes/migrate/ turns it into steps.
 
 import type { ConversionSource } from './converter.ts';
-import type { Objection } from './upgrade-driver.ts';
+import type { Objection, Release } from './upgrade-driver.ts';
 import { compare, seriesOf } from './upgrade-paths.ts';
 
 type Command = readonly string[];
@@ -85,6 +85,8 @@ export interface MigrationDriver {
   adoption(from: DescribedServer, to: DescribedServer, copy: string): Promise<Adoption>;
   /** Prints a line for each stream of changes whose position another server keeps too, so that older data breaks it. */
   readonly sharedPositions?: Command;
+  /** Whether `adoption` rewrites files that this release could not read as they are. */
+  adaptsFiles?(from: Release, to: Release): boolean;
   /** Why empty replicas cannot get the data from their primary. */
   readonly whyNoReplicas?: string;
   /** Matches manifests that can make a pod a replica. */

@@ -19,7 +19,7 @@ import { imageOf, type PolicySnapshot, reportOf } from './snapshot.ts';
  * Whether the tag of `next` is a version of the database, and not of a product or build that contains it. If the
  * member runs another tag of the same image, its reported version settles that.
  */
-function tagIsVersion(next: string, present: string, version: string, rules: ReleaseRules): boolean {
+export function tagIsVersion(next: string, present: string, version: string, rules: ReleaseRules): boolean {
   const { name, tag } = imageName(next);
   if (name === imageName(present).name && versionIn(present) !== '') return compare(versionIn(present), version) === 0;
   return rules.versionedImages?.test(name) || /(^|-)pg\d/.test(tag);

@@ -61,7 +61,8 @@ export async function workloadOf({ client }: Context, set: StatefulSet): Promise
   const policy = isDeployment(set) ? null : await readPolicyOf(client, namespace, name).catch(unlessForbidden);
   const [secret, passwordKey] = set.metadata.annotations?.[LOGIN_ANNOTATION]?.split('/') ?? [];
   const annotated = secret && passwordKey ? { secret: { name: secret, passwordKey } } : undefined;
-  const connection: Connection = (policy === null && annotated) || policySpec(policy ?? undefined).connection;
+  const declared = policySpec(policy ?? undefined).connection;
+  const connection: Connection = declared.secret === undefined ? { ...declared, ...annotated } : declared;
   const profile = profileFor(set, await profilesIn(client), connection.container);
   const named = set.metadata.annotations?.[PROFILE_ANNOTATION];
   if (named !== undefined && profile === undefined)

@@ -42,7 +42,7 @@ function addPostgres(files: RootFilesystem, prefix: string): string[] {
   files.addBinaries(
     inDirectory(
       join(prefix, 'lib'),
-      /^(plpgsql|amcheck|dict_snowball|hstore|pg_stat_statements|adminpack|libpqwalreceiver)\.so$/,
+      /^(plpgsql|amcheck|dict_snowball|hstore|pg_stat_statements|adminpack|libpqwalreceiver|utf8_and_iso8859_1)\.so$/,
     ),
     '/usr/local/lib',
     prefix,

@@ -12,7 +12,7 @@ import { prune } from '../retention/prune.ts';
 import { nameOf } from '../select.ts';
 import { leaderChangeIn, logAfter } from '../stored-log.ts';
 import { historyIdOf } from './histories.ts';
-import { lineageOf } from './lineage.ts';
+import { lineageAfter, lineageOf } from './lineage.ts';
 import { chainAfter } from './links.ts';
 import { withManifestsAt } from './manifests.ts';
 import { isSmall } from './measure.ts';
@@ -371,6 +371,40 @@ describe('after a restore', () => {
     const of = (uid) =>
       lineageOf({ metadata: { uid, annotations: { 'perdure.dev/lineage': JSON.stringify(lineage) } } });
     expect([of('b'), of('c')]).toEqual([lineage, undefined]);
+  });
+});
+
+describe('after major upgrades', () => {
+  const ofId = (identity) => ({ contents: { identity, total: 5 }, log: undefined });
+  const first = lineageAfter({
+    former: { metadata: { uid: 'a' } },
+    uid: 'b',
+    changedId: { from: '13', to: '15' },
+    time: time(5),
+  });
+  const former = { metadata: { uid: 'b', annotations: { 'perdure.dev/lineage': JSON.stringify(first) } } };
+  const lineage = lineageAfter({ former, uid: 'c', changedId: { from: '15', to: '18' }, time: time(15) });
+
+  it.each([
+    ['the converted database', '13', '18', 'Outdated'],
+    ['another database', 'other', '18', 'Changed'],
+    ['a database that has been replaced since', '13', 'empty', 'Changed'],
+  ])('retention judges a backup of %s', async (_, before, now, reason) => {
+    const store = new Store();
+    store.base(0, ofId(before));
+    const taken = store.base(20, { ...ofId(now), lineage }, { uid: 'c' });
+    const { retention } = await prune(store, taken, { keep: 1 }, Date.parse(time(20)));
+    expect(retention.backups.map((each) => each.reason)).toEqual([reason]);
+  });
+
+  it('the earlier backups are no rivals in a recovered cluster', async () => {
+    const store = new Store();
+    store.base(0, ofId('13'));
+    store.base(20, { ...ofId('18'), lineage }, { uid: 'c' });
+    const recovered = { restoredAt: time(25), origins: { d: lineage.origins.c } };
+    const backup = store.base(30, { ...ofId('18'), lineage: recovered }, { uid: 'd', cluster: 'two' });
+    expect(await nameOf(store, 'db', undefined, {}, async () => 'three')).toBe(backup.metadata.name);
+    expect((await doubtsAbout({ stored: { store, backup } }, {}, time(30))).alternatives).toEqual([]);
   });
 });
 

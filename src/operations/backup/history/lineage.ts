@@ -1,4 +1,5 @@
-// A restore gives a workload and its claims new UIDs. The lineage ties their backups to the history that they continue.
+// A restore or a major upgrade gives a workload and its claims new UIDs. The lineage ties their backups to the history that
+// they continue.
 import { sha256Hex } from '../../../base/hash.ts';
 import { isRecord, parsedObject } from '../../../base/json.ts';
 import { parseTime } from '../../../base/time.ts';
@@ -6,6 +7,7 @@ import { CONFIG_MAPS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import type { Context } from '../../base/context.ts';
 import { LINEAGE_ANNOTATION, lastingUid } from '../../base/set-identity.ts';
+import type { ChangedId } from '../../databases/converter.ts';
 import type { Backup, Lineage } from '../format.ts';
 
 /** An annotation that was copied with a manifest lacks the new workload's UID, and is ignored. */
@@ -14,11 +16,36 @@ export function lineageOf(set: Pick<KubeObject, 'metadata'>): Lineage | undefine
     restoredAt = '',
     readAt,
     origins,
+    conversions,
   } = parsedObject<Lineage>(set.metadata.annotations?.[LINEAGE_ANNOTATION] ?? '') ?? {};
   const isOwn = isRecord(origins) && typeof origins[lastingUid(set) ?? ''] === 'string';
   return isOwn && parseTime(restoredAt) > 0
-    ? { restoredAt, ...(typeof readAt === 'string' && { readAt }), origins }
+    ? {
+        restoredAt,
+        ...(typeof readAt === 'string' && { readAt }),
+        origins,
+        ...(isRecord(conversions) && { conversions }),
+      }
     : undefined;
+}
+
+/** A workload that was recreated on converted or migrated data. */
+interface Recreation {
+  readonly former: Pick<KubeObject, 'metadata'>;
+  readonly uid: string;
+  readonly changedId: ChangedId | undefined;
+  readonly time: string;
+}
+
+export function lineageAfter({ former, uid, changedId, time }: Recreation): Lineage {
+  const { origins = {}, conversions = {} } = lineageOf(former) ?? {};
+  const formerUid = lastingUid(former) ?? '';
+  const { [formerUid]: origin = formerUid, ...ofClaims } = origins;
+  const lineage = { restoredAt: time, origins: { ...ofClaims, [uid]: origin }, conversions };
+  if (changedId === undefined) return lineage;
+  const { from, to } = changedId;
+  const ancestors = Object.keys(conversions).filter((id) => conversions[id] === from);
+  return { ...lineage, conversions: Object.fromEntries([...ancestors, from].map((id) => [id, to])) };
 }
 
 /** The UID with which the history of a backup's workload, or of one of its claims, began. */

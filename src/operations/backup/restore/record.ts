@@ -70,7 +70,13 @@ export async function continueHistory({ context, target, stored: { backup } }: R
     const claims = Object.entries(claimUidsOf(set, await claimsIn(context, namespace)));
     const pairs = [[lastingUid(live), uid], ...claims.map(([claim, now]) => [now, before[claim]])];
     const origins = Object.fromEntries(pairs.flatMap(([now, old]) => (old ? [[now, originIn(backup, old)]] : [])));
-    const annotations = { [LINEAGE_ANNOTATION]: JSON.stringify({ restoredAt: rfc3339(clock.now()), readAt, origins }) };
+    const lineage = {
+      restoredAt: rfc3339(clock.now()),
+      readAt,
+      origins,
+      conversions: backup.status.lineage?.conversions,
+    };
+    const annotations = { [LINEAGE_ANNOTATION]: JSON.stringify(lineage) };
     await client.patch(workloads, name, 'merge', { metadata: { annotations } });
   } catch (error) {
     context.warn(

@@ -19,7 +19,8 @@ export interface Described {
 }
 
 const uidsOf = ({ status }: Backup) => status.inventory?.claimUids ?? {};
-const identityOf = ({ status }: Backup): string | undefined => status.contents?.identity ?? databaseOf(status.log);
+export const identityOf = ({ status }: Backup): string | undefined =>
+  status.contents?.identity ?? databaseOf(status.log);
 const lacks = (what: string): Change => ({ reason: 'SmallerScope', message: `the new backup lacks ${what}` });
 const unknown = (message: string): Change => ({ reason: 'NotComparable', message });
 const firstOf = <T>(all: readonly T[], changeIn: (each: T) => Change | undefined): Change | undefined =>

@@ -1,20 +1,22 @@
-// Lets the backups of a restored workload replace those of the workload that it was restored from.
+// Lets the backups of a restored or converted workload replace those of the workload that it came from.
 import { parseTime } from '../../../base/time.ts';
 import type { Backup } from '../format.ts';
 import { hasOutlived, originIn, sharingLineage } from '../history/lineage.ts';
-import type { Described } from './change.ts';
+import { type Described, identityOf } from './change.ts';
 
 /** A source in another cluster counts as gone once it has taken no backup for this long after the restore. */
 const SILENCE_MS = 14 * 24 * 3_600_000;
 
-/** Gives a backup the UIDs that its workload and claims have in `heir`. */
+/** Gives a backup the UIDs that its workload and claims have in `heir`, and the ID that upgrades gave its database. */
 function withUidsOf(heir: Backup, backup: Backup): Backup {
   const present = new Map(Object.entries(heir.status.lineage!.origins).map(([uid, origin]) => [origin, uid]));
   const { spec, status } = backup;
   const claims = Object.entries(status.inventory?.claimUids ?? {});
   const claimUids = Object.fromEntries(claims.map(([name, uid]) => [name, present.get(originIn(backup, uid)) ?? uid]));
   const inventory = status.inventory && { inventory: { ...status.inventory, claimUids } };
-  return { ...backup, spec: { ...spec, uid: heir.spec.uid }, status: { ...status, ...inventory } };
+  const identity = heir.status.lineage!.conversions?.[identityOf(backup) ?? ''];
+  const contents = identity !== undefined && { contents: { ...status.contents, identity } };
+  return { ...backup, spec: { ...spec, uid: heir.spec.uid }, status: { ...status, ...inventory, ...contents } };
 }
 
 /**

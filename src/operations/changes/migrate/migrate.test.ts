@@ -1,11 +1,15 @@
 import { describe, expect, it } from 'vitest';
 import { aliasSpec } from '../../custody/migration/aliases.ts';
 import { belongingsAmong, keyOfObject } from '../../custody/migration/belongings.ts';
+import { migrationOf } from '../../databases/day-two.ts';
 import { PROFILES } from '../../databases/index.ts';
 import { descriptionIn, differencesOf, expectedSettings, fingerprintOf, matches, whyUnequal } from './compare.ts';
 import { secondsToCopy } from './copy.ts';
+import { isReusable } from './earlier-backup.ts';
 import { withPasswords } from './logins.ts';
+import { manifestObjections } from './manifest-faults.ts';
 import { normalized, pairedParts } from './pair.ts';
+import { whyNoWay } from './prerequisites.ts';
 import { follows } from './replicas.ts';
 
 const profileOf = (name) => PROFILES.find((each) => each.name === name);
@@ -170,4 +174,52 @@ describe('the time that the last pass adds to the rehearsal', () => {
     ['is not negative', GIB, [pass(GIB, 3), pass(0, 4)], 0],
     ['is nothing if all was copied during the pause', GIB, [], 0],
   ])('%s', (_, bytes, passes, seconds) => expect(secondsToCopy(bytes, passes)).toBeCloseTo(seconds, 1));
+});
+
+it.each([
+  ['postgresql', 'postgres:17.2', 'postgres:16.4', /cannot read the data of version 17.2/],
+  ['postgresql', 'postgres:17.2', 'postgres:17.1', undefined],
+  ['mysql', 'mysql:8.0.40', 'mysql:9.1.0', /Upgrade to 8.4 first/],
+  ['redis', 'valkey:9.0.1', 'redis:8.0.1', /cannot read the files/],
+  ['redis', 'redis:8.0.1', 'redis:7.4.1', undefined],
+  ['redis', 'redis:8.0.1', 'valkey:7.2.8', undefined],
+])('judges the versions of %s from %s to %s', (profile, from, to, expected) => {
+  const release = (image) => ({ image, version: image.split(':')[1] });
+  const why = whyNoWay(profile, migrationOf(profile), { from: release(from), to: release(to) });
+  expect(why).toEqual(expected && expect.stringMatching(expected));
+});
+
+describe('the new manifests alone', () => {
+  const secret = (key) => ({ apiVersion: 'v1', ...object('Secret', 'db', { data: { [key]: 'eA==' } }) });
+  const at = (mountPath) => {
+    const each = part('db', 'postgres:18.1');
+    each.workload.metadata.namespace = 'shop';
+    each.workload.spec.template.spec.containers[0].volumeMounts[0].mountPath = mountPath;
+    return each;
+  };
+
+  it.each([
+    ['are sound', '/var/lib/postgresql', [secret('password')], []],
+    [
+      'miss the claim',
+      '/var/lib/postgresql/data',
+      [secret('password')],
+      [/18.docker .* lost when the pod is replaced/],
+    ],
+    ['lack a Secret', '/var/lib/postgresql', [], [/need Secret db/]],
+    ['lack a key', '/var/lib/postgresql', [secret('other')], [/the key password of Secret db/]],
+  ])('show that they %s', (_, mountPath, existing, expected) => {
+    const objections = manifestObjections({ parts: [at(mountPath)], objects: [], existing }, 0);
+    expect(objections.map(({ why }) => why)).toEqual(expected.map((each) => expect.stringMatching(each)));
+  });
+});
+
+it.each([
+  ['same', 1, true],
+  ['same', 7, false],
+  ['same', -1, false],
+  ['other', 1, false],
+])('in the %s circumstances, reuses a backup after %d hours: %s', (circumstances, hours, expected) => {
+  const rehearsed = { backup: 'b', takenAt: '2026-01-01T00:00:00Z', circumstances: 'same' };
+  expect(isReusable(rehearsed, circumstances, Date.parse(rehearsed.takenAt) + hours * 3_600_000)).toBe(expected);
 });

@@ -22,6 +22,8 @@ export interface MigrateOptions
   readonly to?: string | undefined;
   /** If false, the migration is not tried on a restored copy first. */
   readonly rehearsal?: boolean | undefined;
+  /** Rehearses on a new backup, even if that of an earlier rehearsal is recent. */
+  readonly newBackup?: boolean | undefined;
   /** Stops after the rehearsal, and returns the plan with its findings. */
   readonly rehearseOnly?: boolean | undefined;
 }

@@ -29,8 +29,8 @@ async function deleteVolumesWith(context: Context, namespace: string): Promise<v
   }
 }
 
-export async function rehearse(run: MigrationRun, source: Source, method: Method): Promise<Rehearsal> {
-  const plan = await planTest(run, run.options);
+export async function rehearse(run: MigrationRun, source: Source, method: Method, backup?: string): Promise<Rehearsal> {
+  const plan = await planTest(run, run.options, backup);
   const { target } = plan.run;
   const { namespace } = target;
   let result: Rehearsal | undefined;

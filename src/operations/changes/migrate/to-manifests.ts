@@ -12,7 +12,7 @@ import { firstLabels, keyOfObject } from '../../custody/migration/belongings.ts'
 import { quotasIn, whyPodsExceed } from '../../custody/quota.ts';
 import type { Part } from '../../custody/swap/volume-set.ts';
 import { backupMethodOf } from '../../databases/backup-methods.ts';
-import { rulesOf, upgradeOf } from '../../databases/day-two.ts';
+import { rulesOf } from '../../databases/day-two.ts';
 import type { Facts } from '../../databases/migration-driver.ts';
 import { seriesOf, versionIn } from '../../databases/upgrade-paths.ts';
 import { containerFor } from '../../members/select.ts';
@@ -24,9 +24,7 @@ import { podsIn } from '../../workload/pods/claims.ts';
 import { volumesOf } from '../../workload/volumes.ts';
 import { firstMember, isDeployment, podsOf, referenceTo } from '../../workload/workload.ts';
 import { type Run, refuse } from '../change.ts';
-import { overrule, unmetPrerequisites } from '../upgrade/prerequisites.ts';
-import { sessionWith } from '../upgrade/session.ts';
-import { settingsOf } from '../upgrade/settings.ts';
+import { overrule } from '../upgrade/prerequisites.ts';
 import { untilAnswering } from './arrival.ts';
 import { moveFiles } from './by-files.ts';
 import { checkSource } from './check-source.ts';
@@ -34,7 +32,9 @@ import { checkReachable, planServices } from './clients.ts';
 import { ask, checkEqual, checkNeeds, expectedSettings } from './compare.ts';
 import { checkFits, planRoute, secondsToCopy, sizesIn } from './copy.ts';
 import { type Destination, planDestination, primaryOf } from './destination.ts';
+import { manifestObjections } from './manifest-faults.ts';
 import type { Method, MigrationRun } from './options.ts';
+import { releaseObjections } from './prerequisites.ts';
 import { anyLogin, type Source } from './source.ts';
 
 const KINDS_OF_COPY = ['ConfigMap', 'Secret', 'ServiceAccount', 'Service'];
@@ -138,25 +138,6 @@ function imageNote({ profile, description: { version } }: Source, image: string)
   return `version ${version} is replaced by ${image}${has === gets ? '' : `${series} is converted, and the old version cannot take it back`}`;
 }
 
-/** Checks what `perdure upgrade` would check for the new image, if its tag has a version. @throws OperationError */
-async function checkUpgrade(run: Run, source: Source, destination: Destination): Promise<readonly string[]> {
-  const set = primaryOf(destination);
-  const { image = '' } = containerFor(set, destination.profile) ?? {};
-  const { version } = source.description;
-  const to = { image, version: versionIn(image) };
-  if (to.version === '') return [];
-  const hop = {
-    from: { image: source.image, version },
-    to,
-    members: [{ name: nameOf(source.pod), id: null, version, isOwn: true }],
-  };
-  const evidence = {
-    session: () => sessionWith(run.context, [source.set], source.profile),
-    settings: () => settingsOf(run, set, destination.objects),
-  };
-  return overrule(await unmetPrerequisites(upgradeOf(source.profile.name), hop, evidence, run.options), run.options);
-}
-
 export async function toManifests(run: MigrationRun, source: Source, parts: readonly Part[]): Promise<Method> {
   const destination = await planDestination(run, source, parts);
   const set = primaryOf(destination);
@@ -165,6 +146,11 @@ export async function toManifests(run: MigrationRun, source: Source, parts: read
     metadata: { name: firstMember(set), namespace, labels: firstLabels(set) },
     spec: set.spec.template.spec,
   } as Pod;
+  const objections = [
+    ...manifestObjections(destination, run.context.clock.now()),
+    ...(await releaseObjections(run, source, destination)),
+  ];
+  const accepted = overrule(objections, run.options);
   const { risks: ofServices, waitsForProbes } = await planServices(run, source, destination);
   const ofNetwork = await checkReachable(run, source, pod, destination.objects);
   await checkAdmitted(run, source, destination);
@@ -179,7 +165,7 @@ export async function toManifests(run: MigrationRun, source: Source, parts: read
     step: `copy the data to a new claim ${nameOf(destination.claim)}, stop ${referenceTo(source.set)}, copy the rest, compare, and start the new ${referenceTo(set)}`,
     risks: [
       imageNote(source, containerFor(set, destination.profile)?.image ?? ''),
-      ...(await checkUpgrade(run, source, destination)),
+      ...accepted,
       ...destination.risks,
       ...ofServices,
       ...ofNetwork,

@@ -59,11 +59,10 @@ async function finalizeCopy({ context, target }: Restore, image: string, series:
   await finalize(context, [set], profile, series);
 }
 
-/** Plans a restore test of the backup that this change has taken. */
-export async function planTest(run: Run, options: Safeguards): Promise<Plan> {
+/** Plans a restore test of a backup, by default of the one that this change has taken. */
+export async function planTest(run: Run, options: Safeguards, address = run.journal.state.backup!): Promise<Plan> {
   const context = { ...run.context, report: asDetail(run.context) };
   const { store, keyFile, moverImage, pendingTimeoutMs } = options;
-  const address = run.journal.state.backup!;
   const saved = typeof store === 'object' ? { store, name: address.replace(/.*[/:\\]/, '') } : address;
   const request = await requestOf(context, { backup: saved, test: true, keyFile, moverImage, pendingTimeoutMs });
   return planOf(context, request);

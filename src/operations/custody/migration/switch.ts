@@ -76,12 +76,15 @@ async function putBelonging(context: Context, namespace: string, object: KubeObj
   await putObject(context, namespace, live?.data ? { ...object, data: { ...live.data, ...object.data } } : object);
 }
 
+export const leadsTo = ({ kind, spec }: KubeObject, parts: readonly Part[]): boolean =>
+  kind === 'Service' &&
+  parts.some(({ workload }) => selects({ matchLabels: spec.selector }, firstLabels(typed(workload))));
+
 /** If this is a Service that leads to the replaced side instead of the own one, the spec that it needs. */
-function correctedSpec(object: KubeObject, migration: Migration): object | undefined {
-  if (object.kind !== 'Service' || migration.own.length === 0) return undefined;
-  const reaches = ({ workload }: Part): boolean =>
-    selects({ matchLabels: object.spec.selector }, firstLabels(typed(workload)));
-  return migration.replaces.some(reaches) && !migration.own.some(reaches) ? aliasSpec(object, migration) : undefined;
+export function correctedSpec(object: KubeObject, migration: Migration): object | undefined {
+  const { own, replaces } = migration;
+  const isMisled = own.length > 0 && leadsTo(object, replaces) && !leadsTo(object, own);
+  return isMisled ? aliasSpec(object, migration) : undefined;
 }
 
 /** @throws OperationError if the manifests from the other side of its latest migration keep clients from this workload */

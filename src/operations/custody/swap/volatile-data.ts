@@ -15,6 +15,7 @@ import { isUnlogged, surveyOf } from '../../workload/survey.ts';
 import { memberOf } from '../../workload/transfer/member.ts';
 import { offClaims } from '../../workload/volumes.ts';
 import { runningPods } from '../../workload/workload.ts';
+import { needsSaving } from '../clean-stop.ts';
 import type { VolumeSet } from './volume-set.ts';
 
 /**
@@ -33,7 +34,8 @@ async function whyNotOnClaims(
     return `${name} reports no append-only file`;
   const { persistent = true, directory } = facts ?? {};
   if (persistent === false) return `${name} does not persist its data`;
-  if (persistent === null) return `it is not known whether ${name} persists its data`;
+  const isSavedAtStop = facts?.loadsSave === true && needsSaving(profile, facts);
+  if (persistent === null && !isSavedAtStop) return `it is not known whether ${name} persists its data`;
 
   const container = containerFor(set, profile, pod.spec.containers)!;
   const command = backupMethodOf(profile)?.survey;

@@ -1,7 +1,11 @@
 # shellcheck shell=sh disable=SC2154
 # This file is prepended to every script that runs in the server's container. It logs in, and changes to the data
 # directory.
-login 'show data_directory'
+login "select setting from pg_settings where name = 'data_directory'"
+if [ -z "$answer" ]; then
+  echo "$PGUSER is not a superuser, and the container has no superuser's password. To add one, see docs/migrate.md#if-postgres-has-no-password" >&2
+  exit 1
+fi
 cd -P "$answer" || exit 1
 export PGDATA="$PWD" PGAPPNAME=perdure
 export PGOPTIONS="$PGOPTIONS -c statement_timeout=0 -c idle_in_transaction_session_timeout=0 -c search_path=pg_catalog"

@@ -252,6 +252,7 @@ export function derive(responses: Responses, all: readonly Responses[]): Report 
     ...(['rdb_last_bgsave_status', 'aof_last_write_status'].some((name) => info.get(name) === 'err') && {
       cannotSave: true,
     }),
+    ...(info.get('loads_snapshot') === '1' && { loadsSave: true }),
     memory: memoryIn(info),
     service: serviceIn(info),
     ...(hasExternalSentinels(own, servers) ? { managed: true } : roleFacts(own, servers)),

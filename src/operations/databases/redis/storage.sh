@@ -1,6 +1,6 @@
 # shellcheck shell=sh disable=SC2154
 # Prints three facts: persistent:true or persistent:false (omitted if unknown), directory=PATH, and the maxmemory value
-# in the server's configuration file.
+# in the server's configuration file. If persistence is unknown, loads_snapshot:1 says that a save would settle it.
 
 # Prints "=VALUE", or nothing if CONFIG is disabled or the setting does not exist.
 setting() {
@@ -81,6 +81,8 @@ persists() {
 }
 
 persistence=$(cli INFO persistence) data_directory=$(setting dir)
-echo "persistent:$(persists)"
+persistent=$(persists)
+echo "persistent:$persistent"
+case $persistent:$persistence in :*aof_enabled:0*) [ "$(appends_at_start)" = yes ] || echo loads_snapshot:1 ;; esac
 echo "directory$data_directory"
 configured maxmemory | sed 's/^/configured_maxmemory:/'

@@ -21,6 +21,17 @@ it.each([
   );
 });
 
+it.each([
+  ['no', true],
+  ['yes', false],
+])('without CONFIG, and with appendonly %s at its start, says whether a save is loaded', (PERDURE_APPENDONLY, isLoaded) => {
+  const client = `cli() { case $* in *persistence) echo '${aof(0, -1)}' ;; esac; }`;
+  const env = { PATH: process.env.PATH, PERDURE_APPENDONLY };
+  const printed = execFileSync('sh', ['-c', `${client}\n${STORAGE}`], { env, encoding: 'utf8' });
+  expect(printed).toContain('persistent:\n');
+  expect(printed.includes('loads_snapshot:1')).toBe(isLoaded);
+});
+
 it('notices an append-only file that was deleted', () => {
   const client = `cli() { case $* in *persistence) echo '${aof(1, -1)}' ;; *' dir') printf 'dir\\n/\\n' ;; CONFIG*) printf '%s\\ngone\\n' "$3" ;; esac; }`;
   expect(execFileSync('sh', ['-c', `${client}\n${STORAGE}`], { encoding: 'utf8' })).toBe(

@@ -6,7 +6,7 @@ import { asMember } from '../../../backup/restore/loader.ts';
 import { type Context, OperationError } from '../../../base/context.ts';
 import type { StatefulSet } from '../../../base/observed.ts';
 import { create, type Recorded, removeHelper } from '../../../custody/created.ts';
-import type { Converter, Recipe } from '../../../databases/converter.ts';
+import type { Converted, Converter, Recipe } from '../../../databases/converter.ts';
 import { compare } from '../../../databases/upgrade-paths.ts';
 import { containerFor, type DataProfile } from '../../../members/index.ts';
 import { nameOf } from '../../../workload/objects.ts';
@@ -120,7 +120,7 @@ export async function checkConverterFits(context: Context, conversion: Conversio
 
 interface RunningConverter {
   /** Converts the volumes, and then deletes the pod. */
-  convert(): Promise<{ readonly identity: string | undefined }>;
+  convert(): Promise<Omit<Converted, 'warning'>>;
   stop(): Promise<void>;
 }
 
@@ -177,10 +177,10 @@ export async function startConverter(
   if (compare(version, to) !== 0) throw new OperationError(`${image} has ${product} ${version}, not ${to}`);
   const convert: RunningConverter['convert'] = async () => {
     context.report({ kind: 'waiting', reason: `running ${tool}` });
-    const { identity, warning } = recipe.outcomeOf(await container.text(recipe.convert));
+    const { warning, ...converted } = recipe.outcomeOf(await container.text(recipe.convert));
     if (warning !== undefined) context.warn('next-step', warning);
     await stop();
-    return { identity };
+    return converted;
   };
   return { convert, stop };
 }

@@ -85,7 +85,7 @@ export async function cutOver(
     const records = await recordsAfterStop();
     const digests = await copies.finish();
     const converter = early ?? (await startConverter(withStallLimit(run), conversion, place, { isUrgent: true }));
-    const { identity } = await converter.convert();
+    const { identity, changedId } = await converter.convert();
     if (manager !== undefined) {
       if (identity === undefined) throw new OperationError(`${conversion.tool} did not report the database's new ID`);
       incoming = await updateSet(context, incoming, { leaderRecords: manager.recordsFor(records, identity) });
@@ -96,7 +96,7 @@ export async function cutOver(
     const byClaim = Object.fromEntries(claims.map((claim, index) => [nameOf(claim), digests[index]!]));
     await journal.save({
       phase: 'prepared',
-      cutOver: { id, identity, copied: { digests: byClaim, checksums, moverImage } },
+      cutOver: { id, identity, changedId, copied: { digests: byClaim, checksums, moverImage } },
     });
     context.report({ kind: 'waiting', reason: 'swapping the volumes' });
     await swapVolumes(context, { incoming, outgoing });

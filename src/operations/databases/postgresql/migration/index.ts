@@ -8,9 +8,7 @@ import {
 import { assignAll, ENTRIES, shell } from '../../shell/script.ts';
 import { inEachDatabase, inServer } from '../backup.ts';
 import { psql } from '../login.ts';
-import { CONVERSION, DEDUPLICATED_SQL, type Server, servingOld } from '../upgrade/converter.ts';
-import { logicalObjections } from '../upgrade/logical.ts';
-import { objectsInTheWay } from '../upgrade/rejected.ts';
+import { CONVERSION, converter, DEDUPLICATED_SQL, type Server, servingOld } from '../upgrade/converter.ts';
 import SERVER_SQL from '../upgrade/server.sql?raw' with { type: 'text' };
 import { REINDEX_SQL, sortOrder } from '../upgrade/sort-order.ts';
 import USER from '../upgrade/user.sh?raw' with { type: 'text' };
@@ -65,7 +63,7 @@ async function adoption(from: DescribedServer, to: DescribedServer, copy: string
   });
   return {
     objections: isUpgrade
-      ? [...logicalObjections(server, has), ...(await objectsInTheWay({ primary, to: gets }))]
+      ? await converter.objections({ primary, from: has, to: gets })
       : downgradeObjections(from, to, 1),
     notes: [
       ...(isUpgrade ? [`pg_upgrade converts the data from version ${has} to ${gets}`] : []),

@@ -51,7 +51,7 @@ configure() {
 }
 sql() { $as psql -XAtqw -v ON_ERROR_STOP=1 "$@"; }
 everywhere() {
-  all=$(sql -d template1 -c "select 'postgresql:///' || regexp_replace(encode(convert_to(datname, getdatabaseencoding()), 'hex'), '..', '%\&', 'g')
+  all=$(sql -d template1 -c "select 'postgresql:///' || regexp_replace(encode(namesend(datname), 'hex'), '..', '%\&', 'g')
     from pg_database where datallowconn order by 1") || return
   for database in $all; do printf '%s\n' "$1" | sql -d "$database" || return; done
 }
@@ -84,6 +84,8 @@ start "$work/bin/pg_ctl" "$old"
 everywhere "$TABLES_SQL" >tables.old
 printf '%s\n' "$INITDB_SQL" | sql -d template1 -v major="$major" >options
 sql -d template1 -c "select format('select pg_create_physical_replication_slot(%L);', slot_name) from pg_replication_slots where slot_type = 'physical'" >slots.sql
+former=$(sql -d template1 -c 'select to_hex(system_identifier) from pg_control_system()')
+printf '%s\n' "$PLAIN_NAMES_SQL" | sql -d template1 >names.sql
 stop "$work/bin/pg_ctl" "$old"
 
 set --
@@ -95,6 +97,12 @@ attempt 'pg_upgrade --check' $as "$@" --check
 attempt pg_upgrade $as "$@"
 
 start pg_ctl "$new"
+if [ -s names.sql ]; then
+  # Only a database without an encoding takes any bytes as a name.
+  attempt 'restoring names' sql -d template1 -c "create database perdure_names template template0 encoding 'SQL_ASCII' lc_collate 'C' lc_ctype 'C'"
+  attempt 'restoring names' sql -d perdure_names -1 -f names.sql
+  attempt 'restoring names' sql -d template1 -c 'drop database perdure_names'
+fi
 everywhere "$TABLES_SQL" >tables.new
 [ "$(cat tables.old)" = "$(cat tables.new)" ] || { echo 'the tables or their sizes differ after pg_upgrade' >&2; exit 1; }
 attempt 'creating the replication slots' sql -d template1 -f slots.sql
@@ -105,6 +113,7 @@ attempt 'rebuilding the indexes on bpchar' everywhere "$DEDUPLICATED_SQL"
 everywhere "$ANALYZE_SQL" 2>said || :
 sed -n '/ERROR/{s/^/unanalyzed /p;q;}' said
 sql -d template1 -c "select 'identity ' || system_identifier from pg_control_system()"
+sql -d template1 -c "select 'conversion $former ' || to_hex(system_identifier) from pg_control_system()"
 stop pg_ctl "$new"
 
 rm -f "$new"/*.conf

@@ -13,6 +13,7 @@ import deduplicatedSql from './deduplicated.sql?raw' with { type: 'text' };
 import INITDB_SQL from './initdb.sql?raw' with { type: 'text' };
 import { type Layout, layoutOf, withLayout } from './layout.ts';
 import { type LogicalState, logicalObjections } from './logical.ts';
+import PLAIN_NAMES_SQL from './plain-names.sql?raw' with { type: 'text' };
 import { objectsInTheWay } from './rejected.ts';
 import SERVE from './serve.sh?raw' with { type: 'text' };
 import SERVER_SQL from './server.sql?raw' with { type: 'text' };
@@ -28,7 +29,7 @@ const TABLES_SQL = `select current_database(), nspname, relname, pg_relation_siz
 /** The scripts that follow user.sh. convert.sh lists their arguments. */
 export const CONVERSION: readonly string[] = [
   CONVENTIONS,
-  assignAll({ CALL, TABLES_SQL, INITDB_SQL, REINDEX_SQL, DEDUPLICATED_SQL, ANALYZE_SQL }),
+  assignAll({ CALL, TABLES_SQL, INITDB_SQL, PLAIN_NAMES_SQL, REINDEX_SQL, DEDUPLICATED_SQL, ANALYZE_SQL }),
   CONVERT,
 ];
 export const servingOld = (major: string): readonly string[] => ['sh', '-c', compact(USER + SERVE), 'sh', major];
@@ -63,18 +64,25 @@ function risksOf(
 
 const outcomeOf: Recipe['outcomeOf'] = (printed) => {
   const [, error] = /^unanalyzed (.*)/m.exec(printed) ?? [];
+  const [, from, to] = /^conversion (\S+) (\S+)/m.exec(printed) ?? [];
   return {
+    changedId: from && to ? { from, to } : undefined,
     identity: /^identity (\S+)/m.exec(printed)?.[1],
     warning: error && `some tables have no statistics. Fix this error, and run ANALYZE: ${error}`,
   };
 };
+
+const objections: Converter['objections'] = async (source) => [
+  ...logicalObjections((await source.primary.json(psql(SERVER_SQL))) as Server, source.from),
+  ...(await objectsInTheWay(source)),
+];
 
 async function inspect(source: ConversionSource): Promise<Recipe> {
   const { primary, files, from, to, image, replicas, dataPath, isFromChart } = source;
   const server = (await primary.json(psql(SERVER_SQL))) as Server;
   const layout = layoutOf(files, { from, to, pgdata: dataPath, isFromChart });
   return {
-    objections: [...logicalObjections(server, from), ...(await objectsInTheWay(source))],
+    objections: await objections(source),
     risks: risksOf(layout, server, replicas),
     serveOld: servingOld(from),
     printVersion: shell([USER, 'pg_upgrade --version'], to),
@@ -95,5 +103,6 @@ export const converter: Converter = {
   product: 'PostgreSQL',
   tool: 'pg_upgrade',
   clonesPrimary: CLONES_PRIMARY,
+  objections,
   inspect,
 };

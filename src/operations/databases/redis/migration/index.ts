@@ -6,6 +6,7 @@ import { inServer } from '../backup.ts';
 import CHECKSUM from '../checksum.lua?raw' with { type: 'text' };
 import { LOGIN } from '../login.ts';
 import settings from '../settings.sh?raw' with { type: 'text' };
+import { leavesForValkey } from '../upgrade/index.ts';
 import describe from './describe.sh?raw' with { type: 'text' };
 import files from './files.sh?raw' with { type: 'text' };
 import keys from './keys.sh?raw' with { type: 'text' };
@@ -50,5 +51,6 @@ export const redisMigration: MigrationDriver = {
   logIn: (user, address) => shell(['sign_in() {', ...LOGIN, '}', logIn], user, address),
   contents: inServer(`${KEYS}print_keys 0`),
   adoption,
+  adaptsFiles: leavesForValkey,
   setsUpReplica: /replicaof|slaveof|replication_mode|(master|primary)_host/i,
 };

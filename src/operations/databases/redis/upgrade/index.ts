@@ -28,12 +28,15 @@ const productOf = ({ image }: Release): string | undefined =>
 const rdbVersionOf = (release: Release): number | undefined =>
   RDB_VERSIONS[productOf(release) ?? '']?.find(([since]) => compare(release.version, since) >= 0)?.[1];
 
+export const leavesForValkey = (from: Release, to: Release): boolean =>
+  productOf(from) === 'Redis' && productOf(to) === 'Valkey';
+
 function whyUnreadable(from: Release, to: Release): string | undefined {
   const [has, reads] = [rdbVersionOf(from), rdbVersionOf(to)];
   if (has === undefined || reads === undefined || from.version === '') return undefined;
   const advice = 'Copy the keys to a new server with a client instead';
   // Valkey was forked from Redis 7.2: https://valkey.io/topics/migration/
-  if (productOf(from) === 'Redis' && productOf(to) === 'Valkey' && compare(from.version, '7.4') >= 0)
+  if (leavesForValkey(from, to) && compare(from.version, '7.4') >= 0)
     return `Valkey reads the files of Redis only up to 7.2, and this is Redis ${from.version}. ${advice}`;
   const isUnknownStepBack =
     productOf(from) === productOf(to) &&
