@@ -11,7 +11,6 @@ import { dataBesideMount, dataNotKept } from '../../check/rules/storage.ts';
 import { keyOfObject } from '../../custody/migration/belongings.ts';
 import type { Objection } from '../../databases/upgrade-driver.ts';
 import { applyCauses } from '../../why/explain.ts';
-import { typed } from '../../workload/objects.ts';
 import { referenceTo } from '../../workload/workload.ts';
 import { type Destination, primaryOf } from './destination.ts';
 
@@ -36,7 +35,9 @@ function missingReferences({ parts }: Manifests, available: readonly KubeObject[
 
 /** The findings of `perdure check` that are certain. */
 function certainFindings(manifests: Manifests, available: readonly KubeObject[], now: number): readonly string[] {
-  const set = typed(primaryOf(manifests));
+  const primary = primaryOf(manifests);
+  // The checks expect a StatefulSet, and a Deployment lacks this field.
+  const set = { ...primary, spec: { ...primary.spec, updateStrategy: { type: 'RollingUpdate' } } };
   const configuration = available.filter(({ kind }) => kind === 'ConfigMap' || kind === 'Secret');
   const observed = observedInManifests(
     configuration.map((object) => ({ object, source: keyOfObject(object) })),
