@@ -43,7 +43,7 @@ export const CHANGES: Task = {
       summary: 'move a database to another chart or an operator',
       flags: {
         Destination: '--filename --to',
-        'Backup and rehearsal': '--backup-to --key-file --no-backup --no-rehearsal --rehearse-only',
+        'Backup and rehearsal': '--backup-to --key-file --no-backup --no-rehearsal --rehearse-only --new-backup',
       },
       examples: {
         'Rehearse the move to another chart':

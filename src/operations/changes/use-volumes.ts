@@ -57,7 +57,7 @@ import { isUnreadySince } from './volumes/first-start.ts';
 import { gateBackTo, restartOnVolumes } from './volumes/restart-on.ts';
 import { checkSwap } from './volumes/swap.ts';
 
-export interface UseVolumesResult extends UsedVolumes {
+interface UseVolumesResult extends UsedVolumes {
   /** Present after a dry run. */
   readonly plan?: Pick<ChangePlan, 'steps' | 'downtime' | 'risks'>;
 }

@@ -47,7 +47,8 @@ function certainFindings(manifests: Manifests, available: readonly KubeObject[],
   return applyCauses(CHECKS, subjectOf('StatefulSet', set), world)
     .filter((each) => each.severity === 'warning' && each.params.caveat === undefined && !isIgnored(each, set))
     .map(
-      ({ says, cause }) => `in the new ${referenceTo(set)}, ${says}. Correct that in the manifests (check ${cause})`,
+      ({ says, cause }) =>
+        `in the new ${referenceTo(set)}, ${says}. Correct the manifests, as perdure check -f FILE advises (${cause})`,
     );
 }
 
