@@ -72,6 +72,7 @@ export const CERTIFICATE_SIGNING_REQUESTS: ResourceId = {
   version: 'v1',
   resource: 'certificatesigningrequests',
 };
+export const ROLES: ResourceId = { ...CLUSTER_ROLES, resource: 'roles' };
 export const ROLE_BINDINGS: ResourceId = { ...CLUSTER_ROLES, resource: 'rolebindings' };
 export const CLUSTER_ROLE_BINDINGS: ResourceId = { ...CLUSTER_ROLES, resource: 'clusterrolebindings' };
 export const SUBJECT_ACCESS_REVIEWS: ResourceId = {

@@ -1,6 +1,7 @@
 // What `perdure migrate` plans and proves, on the simulated cluster of the sequence search.
 import { expect, it } from 'vitest';
-import { STATEFUL_SETS } from '../../src/client/resources.ts';
+import { ROLES, STATEFUL_SETS } from '../../src/client/resources.ts';
+import { BACKUP_SCHEDULES } from '../../src/operations/base/backup-schedule.ts';
 import { migrate, releaseVolumes, useVolumes } from '../../src/operations/index.ts';
 import { NAMESPACE as namespace } from '../sequences/database.ts';
 import { render } from '../sequences/migration/charts.ts';
@@ -88,4 +89,28 @@ it.for([
     await scene.pass(5000);
     expect(scene.whyNotWhole()).toBeNull();
     expect(scene.workload('first')).toBeNull();
+  }));
+
+it("lets the Jobs of the database's schedule reach the new pods and Secret", () =>
+  withRelease({ renamesSecret: true }, async ({ scene, there }) => {
+    const name = 'perdure-backup-db';
+    const roles = { ...ROLES, namespace };
+    const rule = (resource, verb, resourceNames) => ({
+      apiGroups: [''],
+      resources: [resource],
+      verbs: [verb],
+      resourceNames,
+    });
+    const rules = [rule('secrets', 'get', ['db']), rule('pods/exec', 'create', ['db-0'])];
+    const { client } = scene.world;
+    await client.create(roles, { apiVersion: 'rbac.authorization.k8s.io/v1', kind: 'Role', metadata: { name }, rules });
+    const spec = { store: 's3://none', serviceAccountName: name, suspend: true, backup: { schedule: '0 2 * * *' } };
+    const schedule = { apiVersion: 'perdure.dev/v1alpha1', kind: 'BackupSchedule', metadata: { name: 'db' }, spec };
+    await client.create({ ...BACKUP_SCHEDULES, namespace }, schedule);
+    expect((await there()).status).toBe('completed');
+    expect((await client.get(roles, name)).rules).toEqual([
+      ...rules,
+      rule('secrets', 'get', ['store']),
+      rule('pods/exec', 'create', expect.arrayContaining(['store-0'])),
+    ]);
   }));

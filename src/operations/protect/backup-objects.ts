@@ -14,10 +14,10 @@ import { type BackupSchedule, backupAccountOf, type ScheduleSpec } from '../base
 import { OperationError } from '../base/context.ts';
 import { specError } from '../base/schedule-times.ts';
 import { binding, role, serviceAccount } from '../operator/install/rbac.ts';
+import { jobRules, type Rule } from '../workload/job-rules.ts';
 import { isDeployment } from '../workload/workload.ts';
 import { bindingOf, moversNeedAccount } from './identity.ts';
 import { jobNeedsOf } from './job-needs.ts';
-import { jobRules, type Rule } from './job-rules.ts';
 import { keySecretOf } from './key.ts';
 import { FIRST_RUN, LOG_DECLINED } from './manifests.ts';
 import type { Order, ProtectOptions } from './options.ts';

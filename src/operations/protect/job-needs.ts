@@ -7,12 +7,11 @@ import { isShared } from '../base/facts/volume-usage.ts';
 import type { StatefulSet } from '../base/observed.ts';
 import { nullIfMissing, unlessForbidden } from '../base/reads.ts';
 import { backupMethodOf } from '../databases/backup-methods.ts';
+import { type JobNeeds, memberNames } from '../workload/job-rules.ts';
 import { namesNeeded } from '../workload/references.ts';
 import { isDeployment } from '../workload/workload.ts';
-import type { JobNeeds } from './job-rules.ts';
 import type { ProtectFacts } from './plan.ts';
 
-const LEAST_NAMED_MEMBERS = 10;
 /** So much data should not pass through the API server every night. An almost empty database uses less, log included. */
 const LARGE_BYTES = 2 ** 30;
 
@@ -29,12 +28,6 @@ export async function accountSecretsOf(
     .catch(nullIfMissing)
     .catch(unlessForbidden);
   return (account?.imagePullSecrets ?? []).map(({ name }: { name: string }) => name);
-}
-
-/** Includes the members that a scale-up may add. */
-function memberNames({ metadata, spec }: StatefulSet): readonly string[] {
-  const length = Math.max(LEAST_NAMED_MEMBERS, 2 * (spec.replicas ?? 1));
-  return Array.from({ length }, (_, index) => `${metadata.name}-${(spec.ordinals?.start ?? 0) + index}`);
 }
 
 function queriedPorts({ profile }: ProtectFacts): readonly number[] {

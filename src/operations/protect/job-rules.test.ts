@@ -2,8 +2,8 @@ import { expect, it } from 'vitest';
 import { NOTHING_OBSERVED } from '../base/observed.ts';
 import { World } from '../base/world.ts';
 import { PROFILES } from '../members/index.ts';
+import { widened } from '../workload/job-rules.ts';
 import { backupObjects } from './backup-objects.ts';
-import { widened } from './job-rules.ts';
 
 const profile = PROFILES.find(({ name }) => name === 'postgresql');
 const claim = { spec: { resources: { requests: { storage: '1Gi' } } } };

@@ -1,8 +1,8 @@
 import type { KubeObject } from '../../schema/object.ts';
 import { pick } from '../backup/stores/job-settings.ts';
 import { RUN_NOW_ANNOTATION } from '../base/backup-schedule.ts';
+import { widened } from '../workload/job-rules.ts';
 import { IDENTITY_ANNOTATIONS } from './identity.ts';
-import { widened } from './job-rules.ts';
 
 const [LABEL, CREATOR] = ['app.kubernetes.io/created-by', 'perdure-protect'];
 

@@ -9,6 +9,7 @@ import { offline } from '../../backup/restore/offline.ts';
 import { failedTo } from '../../base/context.ts';
 import { unlessForbidden } from '../../base/reads.ts';
 import { firstLabels, keyOfObject } from '../../custody/migration/belongings.ts';
+import { extendJobRoles } from '../../custody/migration/protection.ts';
 import { quotasIn, whyPodsExceed } from '../../custody/quota.ts';
 import type { Part } from '../../custody/swap/volume-set.ts';
 import { backupMethodOf } from '../../databases/backup-methods.ts';
@@ -154,6 +155,12 @@ export async function toManifests(run: MigrationRun, source: Source, parts: read
   const { risks: ofServices, waitsForProbes } = await planServices(run, source, destination);
   const ofNetwork = await checkReachable(run, source, pod, destination.objects);
   await checkAdmitted(run, source, destination);
+  await extendJobRoles(run.context, namespace, { own: destination.parts, replaces: source.parts }, true).catch(
+    failedTo(
+      run.context,
+      'nothing was changed, because the Role of its scheduled backups cannot be extended to the new pods',
+    ),
+  );
   await checkFits(source, destination.claim);
   const { route, risks: ofRoute } = await planRoute(run, source, destination.claim);
   const policy = isDeployment(set)

@@ -4,10 +4,11 @@
 import type { StatefulSet } from '../../../api/generated/types/apps.ts';
 import type { Pod } from '../../../api/generated/types/core.ts';
 import {
-  CLUSTER_ROLES,
   CONFIG_MAPS,
   NETWORK_POLICIES,
   POD_DISRUPTION_BUDGETS,
+  ROLE_BINDINGS,
+  ROLES,
   SECRETS,
   SERVICE_ACCOUNTS,
   SERVICES,
@@ -22,9 +23,6 @@ import { selectorOf } from '../../workload/pods/labels.ts';
 import { isServiceOf, namesNeeded } from '../../workload/references.ts';
 import { firstMember, isDeployment, podsOf } from '../../workload/workload.ts';
 import type { Part } from '../swap/volume-set.ts';
-
-const ROLES = { ...CLUSTER_ROLES, resource: 'roles' };
-const ROLE_BINDINGS = { ...CLUSTER_ROLES, resource: 'rolebindings' };
 
 export const keyOfObject = (object: KubeObject): string => `${object.kind}/${nameOf(object)}`;
 

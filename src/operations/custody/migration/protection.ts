@@ -11,6 +11,7 @@ import { isRejection } from '../../workload/pods/admit.ts';
 import { backsUp, isOfWorkload } from '../../workload/schedules.ts';
 import { isDeployment } from '../../workload/workload.ts';
 import type { Migration, Part } from '../swap/volume-set.ts';
+import { extendJobRole } from './job-access.ts';
 
 /** Marks a schedule that is suspended because an external server has its database. */
 const SUSPENDED_ANNOTATION = 'perdure.dev/suspended-by-migration';
@@ -36,11 +37,29 @@ async function movePolicy(
     ]);
 }
 
-async function moveSchedules({ client }: Context, namespace: string, { own, replaces }: Migration): Promise<void> {
-  const [from, to] = [(replaces[0] ?? own[0])!.workload, own[0]?.workload];
+type Sides = Pick<Migration, 'own' | 'replaces'>;
+
+async function formerSchedules(
+  { client }: Context,
+  namespace: string,
+  { own, replaces }: Sides,
+): Promise<readonly BackupSchedule[]> {
+  const { workload } = (replaces[0] ?? own[0])!;
+  const found = await client.list<BackupSchedule>({ ...BACKUP_SCHEDULES, namespace }).catch(nullIfMissing);
+  return (found?.items ?? []).filter((each) => isOfWorkload(each) && backsUp(each, workload));
+}
+
+/** Call it before the schedules move, because they then start a backup at once. */
+export async function extendJobRoles(context: Context, namespace: string, sides: Sides, dryRun = false): Promise<void> {
+  for (const schedule of await formerSchedules(context, namespace, sides))
+    await extendJobRole(context, schedule, sides.own, dryRun);
+}
+
+async function moveSchedules(context: Context, namespace: string, migration: Migration): Promise<void> {
+  const { client } = context;
+  const to = migration.own[0]?.workload;
   const schedules = { ...BACKUP_SCHEDULES, namespace };
-  const { items = [] } = (await client.list<BackupSchedule>(schedules).catch(nullIfMissing)) ?? {};
-  for (const schedule of items.filter((each) => isOfWorkload(each) && backsUp(each, from))) {
+  for (const schedule of await formerSchedules(context, namespace, migration)) {
     const patch = (change: object) => client.patch(schedules, nameOf(schedule), 'merge', change);
     const suspend = (value: true | null) =>
       patch({ metadata: { annotations: { [SUSPENDED_ANNOTATION]: value && 'true' } }, spec: { suspend: value } });
@@ -55,7 +74,11 @@ async function moveSchedules({ client }: Context, namespace: string, { own, repl
 
 /** The database may be down, so a refusal is only a warning. */
 export async function moveProtection(context: Context, namespace: string, migration: Migration): Promise<void> {
-  for (const [kind, move] of Object.entries({ DataPolicy: movePolicy, BackupSchedule: moveSchedules }))
+  for (const [kind, move] of Object.entries({
+    DataPolicy: movePolicy,
+    'Role of backup Jobs': extendJobRoles,
+    BackupSchedule: moveSchedules,
+  }))
     await move(context, namespace, migration).catch((error: unknown) => {
       if (!isRejection(error)) throw error;
       context.harm(

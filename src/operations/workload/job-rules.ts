@@ -1,5 +1,6 @@
 // The least that a schedule's Jobs need in the workload's namespace.
 import type { KubeObject } from '../../schema/object.ts';
+import type { StatefulSet } from '../base/observed.ts';
 
 export interface Rule {
   readonly apiGroups: readonly string[];
@@ -16,6 +17,14 @@ export interface JobNeeds {
   readonly ports?: readonly number[];
   /** A mover is a pod with a random name that mounts claims. Who may create one can also mount any Secret. */
   readonly movers: boolean;
+}
+
+const LEAST_NAMED_MEMBERS = 10;
+
+/** Includes the members that a scale-up may add. */
+export function memberNames({ metadata, spec }: StatefulSet): readonly string[] {
+  const length = Math.max(LEAST_NAMED_MEMBERS, 2 * (spec.replicas ?? 1));
+  return Array.from({ length }, (_, index) => `${metadata.name}-${(spec.ordinals?.start ?? 0) + index}`);
 }
 
 const MOVER_RESOURCES = ['pods', 'persistentvolumeclaims', 'configmaps', 'volumesnapshots'];
