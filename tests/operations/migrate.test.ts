@@ -2,6 +2,7 @@
 import { expect, it } from 'vitest';
 import { ROLES, STATEFUL_SETS } from '../../src/client/resources.ts';
 import { BACKUP_SCHEDULES } from '../../src/operations/base/backup-schedule.ts';
+import { BACKUP_SCHEDULE_CRD } from '../../src/operations/crds/backup-schedule.ts';
 import { migrate, releaseVolumes, useVolumes } from '../../src/operations/index.ts';
 import { NAMESPACE as namespace } from '../sequences/database.ts';
 import { render } from '../sequences/migration/charts.ts';
@@ -103,6 +104,8 @@ it("lets the Jobs of the database's schedule reach the new pods and Secret", () 
     });
     const rules = [rule('secrets', 'get', ['db']), rule('pods/exec', 'create', ['db-0'])];
     const { client } = scene.world;
+    await scene.apply(BACKUP_SCHEDULE_CRD);
+    await scene.pass(2000);
     await client.create(roles, { apiVersion: 'rbac.authorization.k8s.io/v1', kind: 'Role', metadata: { name }, rules });
     const spec = { store: 's3://none', serviceAccountName: name, suspend: true, backup: { schedule: '0 2 * * *' } };
     const schedule = { apiVersion: 'perdure.dev/v1alpha1', kind: 'BackupSchedule', metadata: { name: 'db' }, spec };
