@@ -105,5 +105,5 @@ case $command in
   uninstall-operator) require_up; uninstall_operator ;;
   power-off) require_up; require_node "${1:-}"; power_off "$1" ;;
   power-on) require_up; require_node "${1:-}"; power_on "$1" ;;
-  *) sed -n '2,14s/^# \?//p' "$0" >&2; exit 2 ;;
+  *) sed -n '2,15s/^# \?//p' "$0" >&2; exit 2 ;;
 esac
