@@ -67,6 +67,7 @@ export const cluster = reasons({
   PuttingKeysBack: () => 'one end of a move has restarted or failed over, so any keys that are missing are put back',
   MovedKeysMissing: (p: { missing: number; member: string; path: string }) =>
     `at least ${p.missing} keys are missing from the slots that moved last, and no client has deleted them. Check the target's log and evicted_keys. They have a copy on ${p.member}. ${aboutCopy(p.path)}`,
+  ShardSplit: (p: { member: string }) => `${p.member} was failed over, and is handing its last slots to its successor`,
   SourceSilent: (p: { id: string }) =>
     `node ${p.id} stopped responding while its slots were moving, and may have the only copy of some keys. Start it again`,
   MovedKeysOutdated: (p: { member: string; path: string }) =>

@@ -9,7 +9,7 @@ import { areReplicated, nextToSettle } from './moving-keys.ts';
 import { type Node, nodeOf } from './nodes.ts';
 import { layoutOf, type Move, nextToLeave, nextToReturn, nextWithoutSource } from './plan.ts';
 import { redisCluster } from './profile.ts';
-import { repairSlots } from './repair.ts';
+import { repairSlots, tellOwners } from './repair.ts';
 import { mayStop, successorOf, whyUnhealthy } from './verdicts.ts';
 
 const peer = (name: string, volume: object = { persistentVolumeClaim: {} }) =>
@@ -114,7 +114,7 @@ describe('the copy of the keys that are moving', () => {
       from: { name: 'db-0' },
       to: { name: 'db-3' },
     });
-    expect(next({ 3: { open: [8192] } }).repair).toBeUndefined();
+    expect(next({ 2: { open: [8192] }, 3: { open: [8192] } }).repair).toBeUndefined();
     const afterFailover = next({ 3: { open: [12_288] } }, ['>4', 4096, 4096, 4096, 4096, '>1', '>2', '>3']);
     expect(afterFailover.repair).toMatchObject({ slots: [12_288], from: { name: 'db-4' }, to: { name: 'db-3' } });
   });
@@ -145,6 +145,8 @@ describe('the copy of the keys that are moving', () => {
   it('has the keys returned that a restarted source has loaded again', () => {
     const { repair } = next({ 0: { movingKeys, open: [12_288] } });
     expect(repair).toMatchObject({ state: 'stray', slots: [12_288], from: { name: 'db-0' }, to: { name: 'db-3' } });
+    const ofEarlierBatch = next({ 0: { movingKeys, open: [0, 4096] } }).repair;
+    expect(ofEarlierBatch).toMatchObject({ state: 'stray', slots: [4096], to: { name: 'db-1' } });
   });
 
   it('tells that source the owner of all those slots before it moves a key', async () => {
@@ -154,6 +156,19 @@ describe('the copy of the keys that are moving', () => {
     await repairSlots({ members, exec }, next({ 0: { movingKeys, open: [12_288, 12_289] } }).repair);
     expect(sent.slice(0, 2)).toEqual([12_288, 12_289].map((slot) => `db-0 CLUSTER SETSLOT ${slot} NODE id3`));
     expect(sent.join()).not.toContain('REPLACE');
+  });
+
+  it('tells a node who has taken over a slot that it imports', async () => {
+    const sent = [];
+    const { nodes } = clusterOf(FOUR, 8, { 0: { open: [4096, 8192] } });
+    const exec = async (_, command) => sent.push(command.slice(6).join(' '));
+    await tellOwners({ members: nodes, exec }, nodes.with(0, { ...nodes[0], view: nodes.toSpliced(1, 1) }));
+    expect(sent).toEqual(['4096 NODE id1', '4096 IMPORTING id1']);
+  });
+
+  it('reunites a shard whose replica took over without the newest slot', () => {
+    const { repair } = next({}, [4096, 4096, 4096, 1, '>0', '>1', '>2', 4095]);
+    expect(repair).toMatchObject({ slots: [12_288], from: { name: 'db-3' }, to: { name: 'db-7' } });
   });
 
   it('has the slots reassigned that a restarted target has forgotten', () => {

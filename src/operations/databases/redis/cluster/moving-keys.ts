@@ -7,7 +7,7 @@ import { type Census, missingSince, takeCensus } from './census.ts';
 import { movingKeys, survey } from './client.ts';
 import { type MovingKeys, masterOf, type Node } from './nodes.ts';
 import { type Move, shardOf } from './plan.ts';
-import { repairBetween } from './repair.ts';
+import { repairBetween, reunion } from './repair.ts';
 import { whyMigrating, whyNotServed } from './verdicts.ts';
 
 type Settle = Extract<Move, { readonly kind: 'settle' }>;
@@ -31,6 +31,9 @@ function nextForCopy(holder: Node, copy: MovingKeys, nodes: readonly Node[]): Mo
   const damage = open ?? (repair && unserved);
   if (damage !== undefined) return { kind: 'fix', why: damage, repair };
   if (unserved !== undefined) return { kind: 'wait', why: unserved };
+  const remnant = target && successor && reunion(target, successor);
+  if (remnant !== undefined)
+    return { kind: 'fix', why: why.ShardSplit({ member: remnant.from.name }), repair: remnant };
   if (missing > 0 && !isWanted)
     return { kind: 'blocked', why: why.MovedKeysMissing({ missing, member: holder.name, path }) };
   const isTargetIntact = target !== undefined && target.runId === runId && target.masterId === null;

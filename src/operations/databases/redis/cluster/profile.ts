@@ -15,7 +15,7 @@ import { counts, interruptedMove, nextToBalance, nextToJoin } from './grow.ts';
 import { keepKeys, nextToSettle, settle } from './moving-keys.ts';
 import { isAlone, isFailing, knows, masterOf, type Node } from './nodes.ts';
 import { type Layout, layoutOf, type Move, nextToLeave, nextToReturn, nextWithoutSource } from './plan.ts';
-import { repairSlots } from './repair.ts';
+import { repairSlots, tellOwners } from './repair.ts';
 import {
   type Cluster,
   lagOf,
@@ -80,6 +80,7 @@ async function perform(session: Session, { nodes }: Cluster, planned: Move | und
     const { from, to, slots } = move.repair;
     await run(session, manager, 'idle');
     if (nextToSettle(nodes) === undefined) await keepKeys(session, from, to, slots);
+    await tellOwners(session, nodes);
     await repairSlots(session, move.repair);
   } else if (move.kind === 'fix') await run(session, manager, 'fix', addressOf(session, manager));
   else if (move.kind === 'reshard') {

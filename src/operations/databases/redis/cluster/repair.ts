@@ -5,19 +5,59 @@ import type { Session } from '../../driver.ts';
 import { firstSlots } from './batch.ts';
 import { addressOf, movingKeys, run } from './client.ts';
 import { type Node, owns, SLOTS } from './nodes.ts';
-import { type Repair, unfinished } from './plan.ts';
+import { BATCH, type Repair, unfinished } from './plan.ts';
 
 const KEYS_PER_CALL = { most: 1000, bytes: 8 * 2 ** 20 };
 
+/**
+ * Redis imports every slot that it finds keys of at its start. Those can be left from any earlier batch. Imports that
+ * belong to the move from `source` to `target`, or to one that their owner knows of, are not stray.
+ */
+function straysBeside(source: Node, target: Node, nodes: readonly Node[]): readonly Repair[] {
+  const masters = nodes.filter(({ masterId }) => masterId === null);
+  return masters.flatMap((from) =>
+    masters.flatMap((to): Repair | [] => {
+      const isStray = (slot: number): boolean =>
+        owns(to, slot) && !owns(from, slot) && (to === target || !to.open.includes(slot));
+      const slots = from === target && to === source ? [] : [...new Set(from.open)].filter(isStray);
+      return slots.length === 0 ? [] : { state: 'stray', slots, from, to };
+    }),
+  );
+}
+
 /** What a move between these masters has left to repair. */
 export function repairBetween(from: Node, to: Node, nodes: readonly Node[]): Repair | undefined {
-  const stray = from.open.filter((slot) => owns(to, slot) && !owns(from, slot));
-  if (stray.length > 0) return { state: 'stray', slots: stray, from, to };
+  const [stray] = straysBeside(from, to, nodes);
+  if (stray !== undefined) return stray;
   const given = firstSlots(from.view.find(({ id }) => id === to.id) ?? to, SLOTS);
   const served = new Set(nodes.flatMap((node) => firstSlots(node, SLOTS)));
   const forgotten = given.filter((slot) => !served.has(slot));
   if (forgotten.length > 0) return { state: 'forgotten', slots: forgotten, from, to };
   return unfinished(from, to, [...from.open, ...to.open]);
+}
+
+/**
+ * A replica that takes over may not have heard of its master's newest slots. The master then returns with only those,
+ * and becomes a replica again once it has handed them over.
+ */
+export function reunion(target: Node, successor: Node): Repair | undefined {
+  const slots = firstSlots(target, BATCH.slots + 1);
+  const isRemnant = slots.length <= BATCH.slots && !slots.some((slot) => owns(successor, slot));
+  return isRemnant ? unfinished(target, successor, slots) : undefined;
+}
+
+/**
+ * A node ignores gossip about the slots that it imports. After their owner's failover, it refuses every key until it
+ * has been told the owner of each.
+ */
+export async function tellOwners(session: Session, nodes: readonly Node[]): Promise<void> {
+  for (const node of nodes.filter(({ masterId }) => masterId === null))
+    for (const slot of new Set(node.open)) {
+      const owner = nodes.find((each) => owns(each, slot));
+      if (owner === undefined || node.view.some((entry) => owns(entry, slot))) continue;
+      for (const change of ['NODE', 'IMPORTING'])
+        await run(session, node, 'CLUSTER', 'SETSLOT', `${slot}`, change, owner.id);
+    }
 }
 
 export async function repairSlots(session: Session, { state, slots, from, to }: Repair): Promise<void> {
@@ -27,8 +67,7 @@ export async function repairSlots(session: Session, { state, slots, from, to }: 
     run(session, node, 'CLUSTER', 'SETSLOT', `${slot}`, ...change);
   const moveRest = (slot: number, ...options: readonly string[]): Promise<string> =>
     movingKeys(session, from, 'move-rest', `${slot}`, addressOf(session, to), `${count}`, ...options);
-  // A node ignores gossip about the slots that it imports. After their owner's failover, it refuses every key until it
-  // has been told the owner of each.
+  // The end that does not own the slots may still attribute them to a master that has failed over.
   const misinformed = state === 'stray' ? from : to;
   const owner = state === 'unfinished' ? from : to;
   for (const slot of slots) await setSlot(misinformed, slot, 'NODE', owner.id);
