@@ -92,6 +92,7 @@ const POSTGRESQL: Dialect = {
       `grant ${pick(['staff', 'readers', 'pg_read_all_data'])} to ${role} ${pick(['', 'with admin option', 'with inherit false', 'with set false'])};`,
       `revoke ${pick(['staff', 'readers', 'pg_read_all_data'])} from ${role};`,
       `alter role ${role} ${pick(['', 'no'])}${pick(['superuser', 'createrole', 'bypassrls', 'replication'])};`,
+      `alter role ${pick([role, 'all'])} ${pick(['', 'in database postgres'])} ${pick(["set search_path = public, 'a b'", 'set lock_timeout = 9000', 'reset all'])};`,
       `alter ${pick(PG_OWNED)} owner to ${pick([role, 'postgres'])};`,
       `${defaults} ${pick([`grant select on tables to ${holder}`, `revoke select on tables from ${holder}`])};`,
       `\\c "dbname=${pick(['postgres', "'-other ü'"])}"`,
@@ -99,6 +100,7 @@ const POSTGRESQL: Dialect = {
   },
   lenient: 'psql -XAtq',
   print: `select rolname, rolsuper, rolcreaterole, rolbypassrls, rolreplication from pg_roles order by 1;
+    select setrole::regrole, setdatabase, setconfig from pg_db_role_setting;
     select roleid::regrole::text, member::regrole::text, admin_option, to_jsonb(m)->'set_option', to_jsonb(m)->'inherit_option'
       from pg_auth_members m order by 1, 2;
     ${PG_PRINT}\n\\c "dbname='-other ü'"\n${PG_PRINT}`,
@@ -118,14 +120,14 @@ const MY_PRIVILEGES = [
   'alter routine on function s.one',
 ];
 
-const mysqlFamily = (subject: Subject): Dialect => ({
+const mysqlFamily = (subject: Subject, everyone: readonly string[] = []): Dialect => ({
   subject,
   setUp: `create database s; create table s.\`a \`\`b\` (n int, \`S x\` int); create procedure s.Two() select 2;
     create function s.one() returns int deterministic return 1; create procedure s.gone() select 1;
-    create user ${USERS.slice(0, 2)}, caller; create role staff, readers; grant execute on procedure s.gone to caller;`,
-  later: 'create user added; create role newer; drop procedure s.gone;',
+    create user ${USERS.slice(0, 2)}, caller, app@'127.0.0.1'; create role staff, readers; grant execute on procedure s.gone to caller;`,
+  later: "create user added; create role newer; drop procedure s.gone; drop user app@'127.0.0.1';",
   change(pick) {
-    const holder = pick([...USERS, ...ROLES]);
+    const holder = pick([...USERS, ...ROLES, 'public']);
     const privilege = pick(MY_PRIVILEGES);
     return pick([
       `grant ${privilege} to ${holder} ${pick(['', 'with grant option'])};`,
@@ -139,7 +141,7 @@ const mysqlFamily = (subject: Subject): Dialect => ({
     ]);
   },
   lenient: `${subject.shell.client} --force`,
-  print: [...USERS, ...ROLES].map((each) => `show grants for ${each};`).join(''),
+  print: `select user, host from mysql.user; ${[...USERS, ...ROLES, ...everyone].map((each) => `show grants for ${each};`).join('')}`,
   dropped: "select count(*) from mysql.procs_priv where user = 'caller'",
 });
 
@@ -177,7 +179,7 @@ describe.each([
     'PostgreSQL 18',
     { ...POSTGRESQL, subject: { ...postgresql, programs: () => [fromConda('postgresql=18.6', 'postgres')] } },
   ],
-  ['MariaDB', mysqlFamily(mariadb)],
+  ['MariaDB', mysqlFamily(mariadb, ['public'])],
   ['MySQL', mysqlFamily(mysql)],
 ])('%s', (_, dialect) => {
   const { subject } = dialect;
@@ -231,4 +233,34 @@ it.skipIf(postgresql.programs().includes(null))('keeps TLS on, and reports lost 
   expect(harms).toEqual([
     { kind: 'exposed-data', text: expect.stringMatching(/had other row security on public.t in postgres\. /) },
   ]);
+});
+
+it.skipIf(postgresql.programs().includes(null))('notices older rules and definers in PostgreSQL', PATIENT, async () => {
+  const server = await createServer(postgresql);
+  await server.initialize();
+  server.ask('create user app; create view v as select 1; create function f() returns int security definer return 1');
+  const after = loginsOf(server, postgresql);
+  server.ask(`alter view v set (security_invoker); alter function f security invoker;
+    alter role app set default_transaction_read_only = on`);
+  server.run(['sh', '-c', 'echo host all app all reject >>"$DATA/pg_hba.conf"']);
+  const [harm] = accessHarms({
+    before: loginsOf(server, postgresql),
+    after,
+    isDescendant: true,
+    hasSecret: () => false,
+  });
+  for (const part of ['pg_hba.conf', 'role app', 'view public.v', 'function public.f()'])
+    expect(harm.text).toContain(part);
+});
+
+it.skipIf(mariadb.programs().includes(null))('notices older definers in MariaDB', PATIENT, async () => {
+  const server = await createServer(mariadb);
+  await server.initialize();
+  server.ask(
+    'create database s; create user owner; create definer = owner view s.v as select 1; create procedure s.p() do 1',
+  );
+  const after = loginsOf(server, mariadb);
+  server.ask('alter procedure s.p sql security invoker; drop user owner');
+  const harms = accessHarms({ before: loginsOf(server, mariadb), after, isDescendant: true, hasSecret: () => true });
+  for (const part of ['view s.v', 'procedure s.p']) expect(harms[0].text).toContain(part);
 });

@@ -1026,7 +1026,12 @@ it('has the schedule take a backup of the volumes that return', async () => {
   await install();
   const { keptVolumes } = await run(restore, inPlace());
   await cluster.apply(BACKUP_SCHEDULE_CRD);
-  const spec = { statefulSet: 'db', store: 'pvc:backups', serviceAccountName: 'db', backup: { schedule: '0 3 * * *' } };
+  const spec = {
+    statefulSet: 'db',
+    store: 's3://backups',
+    serviceAccountName: 'db',
+    backup: { schedule: '0 3 * * *' },
+  };
   await cluster.client.create(here(BACKUP_SCHEDULES), { metadata: { name: 'db' }, spec });
   await run(useVolumes, { name: keptVolumes, discard: true });
   expect((await get(BACKUP_SCHEDULES)).metadata.annotations).toHaveProperty([RUN_NOW_ANNOTATION]);

@@ -36,9 +36,19 @@ export function checkNoVolatileRows(context: Context, backup: Backup): void {
     refuseUnlessAccepted(context, 'volatile-data', `the restored database would lack the data of ${listed(names)}`);
 }
 
-/** Only the restored server shows what has become unlogged since the backup. */
-export function reportLaterRows(context: Context, backup: Backup, missing: readonly Omission[]): void {
-  const names = volatileAmong(missing).filter((name) => !volatileIn(backup).includes(name));
+const laterThan = (backup: Backup, names: readonly string[]): readonly string[] =>
+  [...new Set(names)].filter((name) => !volatileIn(backup).includes(name));
+
+/** Call it before a replayed log replaces `present`. @throws OperationError if that has such rows */
+export function checkNoLaterRows(context: Context, backup: Backup, present: Survey): void {
+  const names = laterThan(backup, present.volatile);
+  if (names.length > 0)
+    refuseUnlessAccepted(context, 'volatile-data', `the log does not have the data of ${listed(names)}`);
+}
+
+/** Without its source, only the restored server shows what has become unlogged since the backup. */
+export function reportLaterRows(context: Context, backup: Backup, restored: Survey): void {
+  const names = laterThan(backup, [...volatileAmong(restored.missing), ...restored.emptied]);
   if (names.length === 0) return;
   const lack = `the log does not have the data of ${listed(names)}`;
   if (context.accepted?.includes('volatile-data')) context.warn('accepted', lack);

@@ -96,7 +96,7 @@ export const RISKS = {
   },
   'locked-accounts': {
     harm: 'Some clients can no longer log in, such as those that keep an old password, or accounts of MySQL that use `mysql_native_password`.',
-    commands: '`rotate`, `upgrade`, `migrate`, `restore`',
+    commands: '`rotate`, `upgrade`, `migrate`, `restore`, `volumes use`',
   },
   'unsupported-upgrade': {
     harm: "The upgrade breaks a rule of the database's vendor. It may stop halfway with no way back, or leave data without replicas.",

@@ -34,6 +34,7 @@ import { loginsToKeep, reportOldLogins } from './swap/old-logins.ts';
 import { checkCanStop } from './swap/preflight.ts';
 import { examineReplicas } from './swap/replica-data.ts';
 import { checkReplicaSets, returnReplicaSets, startReplicaSets, stopReplicaSets } from './swap/replica-sets.ts';
+import { checkNoRevokedPassword } from './swap/revoked-passwords.ts';
 import { checkWhole, hasAllVolumes, isCommitted } from './swap/run-swap.ts';
 import { checkServicesFollow } from './swap/services.ts';
 import { checkSharedPositions, sharedPositionsOf } from './swap/shared-positions.ts';
@@ -133,7 +134,10 @@ async function checkUse(
   await checkCanStop(context, current);
   await checkSharedPositions(context, typed(current));
   await checkWayBack(context, typed(current));
-  if (set.migration !== undefined) return checkOtherSide(context, set);
+  if (set.migration !== undefined) {
+    await checkNoRevokedPassword(context, set, current);
+    return checkOtherSide(context, set);
+  }
   await checkReplicaSets(context, typed(current));
   await checkServicesFollow(context, typed(current), typed(set.workload), set.objects);
   warnOfImmutableFields(context, typed(set.workload), typed(current));

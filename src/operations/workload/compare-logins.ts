@@ -84,7 +84,7 @@ export function accessHarms({ before, after, isDescendant, hasSecret }: Replacem
     ),
     ...harm(
       'exposed-data',
-      rulesOnlyIn(before, after, 'safeguards'),
+      isDescendant ? rulesOnlyIn(before, after, 'safeguards') : [],
       (list) => `the replaced database had ${list}. Set that again`,
     ),
   ];

@@ -23,6 +23,8 @@ export interface Survey {
   readonly altered: readonly string[];
   /** The entries of `missing` that have data which the database would not keep across a crash. */
   readonly volatile: readonly string[];
+  /** What would be in `volatile` if it had any data. */
+  readonly emptied: readonly string[];
   /** False if `save` reads some data while that data can still change. */
   readonly isConsistent: boolean;
   /** The container's mounts, with symbolic links in their paths resolved. A nested mount comes before its parent. */
@@ -84,6 +86,7 @@ export async function surveyOf(member: Member, command: readonly string[], conta
     mounts: innermostFirst,
     altered: all('altered').map(([, name = '']) => name),
     volatile: all('volatile').map(([, name = '']) => name),
+    emptied: all('emptied').map(([, name = '']) => name),
     missing: ['altered', 'inconsistent', 'volatile', 'missing']
       .flatMap(all)
       .map(([, name = '', reason = '']) => ({ name, reason })),

@@ -127,11 +127,13 @@ async function placement(
 ): Promise<Outcome> {
   const { set, profile, commands, storage } = target;
   if (commands.survey === undefined) return skipped('the profile has no survey');
-  const { data, identity, missing } = await surveyOf(member, commands.survey, containerFor(set, profile)!);
+  const survey = await surveyOf(member, commands.survey, containerFor(set, profile)!);
+  const { data, identity, missing } = survey;
   // Update the list of data that was not restored. The log replay can add to it. For example, it may create an unlogged
   // table, whose rows are in neither the backup nor the log.
   if (journal.state.logPieces > 0) found.missing = missing;
-  (target.test ? reportUntestedRows : reportLaterRows)(context, stored.backup, found.missing ?? []);
+  if (target.test) reportUntestedRows(context, stored.backup, found.missing ?? []);
+  else if (journal.state.logPieces > 0) reportLaterRows(context, stored.backup, survey);
   const elsewhere = data.find(({ volume }) => !storage.writable.includes(volume ?? ''));
   if (elsewhere !== undefined) return failed(`the database uses ${elsewhere.path}, which this restore did not fill`);
   const { contents, log } = stored.backup.status;

@@ -26,7 +26,13 @@ import { lastArchivedTerm } from './own-archive.ts';
 import { checkPlace } from './place.ts';
 import { checkRoom, checkRoomToOverwrite } from './room.ts';
 import type { Query, Run } from './run.ts';
-import { checkDependents, checkOtherServers, checkReplicaData, warnOfSideEffects } from './side-effects.ts';
+import {
+  checkDependents,
+  checkLogHasAllRows,
+  checkOtherServers,
+  checkReplicaData,
+  warnOfSideEffects,
+} from './side-effects.ts';
 import { checkSpareVolumes } from './spare-volumes.ts';
 import { planStaging, podAdapter } from './staging.ts';
 import type { RestoreState } from './state.ts';
@@ -175,6 +181,7 @@ async function startOf(
     await checkReplicaData(context, target);
   if (target.inPlace && !accepts(options, 'other-server') && undoes === undefined) checkOtherServers(backup);
   if (target.inPlace && undoes === undefined) await checkDependents(context, target);
+  if (target.inPlace && undoes === undefined) await checkLogHasAllRows(context, target, backup);
   if (target.inPlace && undoes === undefined) await warnOfSideEffects(context, target, backup);
   const staging = swaps ? await planStaging(context, target, backup) : undefined;
   const state = {

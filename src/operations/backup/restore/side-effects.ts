@@ -1,7 +1,7 @@
 // What a restore in place changes or endangers, besides the data that the user asked to replace.
 
 import { deepEqual } from '../../../base/json.ts';
-import { type Context, OperationError } from '../../base/context.ts';
+import { type Context, OperationError, SILENT } from '../../base/context.ts';
 import { listed } from '../../base/text.ts';
 import { flagFor } from '../../custody/risks.ts';
 import { examineReplicas } from '../../custody/swap/replica-data.ts';
@@ -9,10 +9,17 @@ import { checkReplicaSets } from '../../custody/swap/replica-sets.ts';
 import { checkServicesFollow } from '../../custody/swap/services.ts';
 import { checkSharedPositions } from '../../custody/swap/shared-positions.ts';
 import { checkWayBack } from '../../custody/swap/way-back.ts';
+import { backupMethodOf } from '../../databases/backup-methods.ts';
+import { containerFor } from '../../members/index.ts';
+import { workloadOf } from '../../workload/database.ts';
+import { findLeader } from '../../workload/leader.ts';
 import { nameOf } from '../../workload/objects.ts';
+import { surveyOf } from '../../workload/survey.ts';
+import { memberOf } from '../../workload/transfer/member.ts';
 import type { Backup } from '../format.ts';
 import { manifestOf } from '../manifests.ts';
 import { OTHER_SERVER } from '../proof/other-servers.ts';
+import { checkNoLaterRows } from '../volatile-rows.ts';
 import { currentOf } from './in-place.ts';
 import { changedObjects } from './place.ts';
 import type { Target } from './target.ts';
@@ -66,4 +73,18 @@ export async function warnOfSideEffects(context: Context, target: Target, backup
       'next-step',
       `${replaced} gets the backup's pod template, although its data is replayed to ${replayed.until}. Apply later changes to the template again`,
     );
+}
+
+/** @throws OperationError if the running database has rows that the replayed log lacks */
+export async function checkLogHasAllRows(context: Context, target: Target, backup: Backup): Promise<void> {
+  const current = target.replayed && target.replacesSource ? await currentOf(context, target) : null;
+  if (current === null) return;
+  const { set, profile } = await workloadOf(context, current);
+  const command = backupMethodOf(profile)?.survey;
+  if (profile === undefined || command === undefined) return;
+  // If the database cannot be asked, the restored one is, and the restore then exits with 2.
+  const survey = await findLeader({ ...context, ...SILENT }, set, profile)
+    .then(({ facts }) => surveyOf(memberOf(context, set, profile, facts.name), command, containerFor(set, profile)!))
+    .catch(() => context.signal.throwIfAborted());
+  if (survey) checkNoLaterRows(context, backup, survey);
 }

@@ -1,16 +1,19 @@
 // Kept volumes have the logins of their time. Those that have changed since can only be seen once the volumes serve.
 import type { KubeObject } from '../../../schema/object.ts';
 import type { Context } from '../../base/context.ts';
+import { standsFor } from '../../databases/account-driver.ts';
 import { reportOldAccess } from '../../workload/compare-logins.ts';
 import { workloadOf } from '../../workload/database.ts';
 import { hasLogins, type Logins, readLogins } from '../../workload/logins.ts';
 import { liveVersionOf, typed } from '../../workload/objects.ts';
 import { usersWithSecrets } from '../../workload/passwords.ts';
-import type { VolumeSet } from './volume-set.ts';
+import { replacedIn, type VolumeSet } from './volume-set.ts';
 
 interface LoginsToKeep {
   /** Undefined if the database in service could not be asked. */
   readonly before: Logins | undefined;
+  /** The users whose passwords were in its Secrets. */
+  readonly withSecrets: readonly string[];
 }
 
 async function liveWorkload(context: Context, namespace: string, manifest: KubeObject) {
@@ -18,26 +21,29 @@ async function liveWorkload(context: Context, namespace: string, manifest: KubeO
   return live && workloadOf(context, typed(live));
 }
 
-/** Undefined if the volumes bring back their own Secrets, or another database. */
+/** Undefined if the user has gone back to other Secrets, or if an external server has the data. */
 export async function loginsToKeep(context: Context, set: VolumeSet): Promise<LoginsToKeep | undefined> {
-  if (set.migration !== undefined || set.objects.some(({ kind }) => kind === 'Secret')) return undefined;
-  const workload = await liveWorkload(context, set.namespace, set.workload);
-  return { before: workload ? await readLogins(context, workload) : undefined };
+  const { namespace, migration, objects } = set;
+  const hasOtherSecrets = migration === undefined && objects.some(({ kind }) => kind === 'Secret');
+  if (hasOtherSecrets || migration?.external !== undefined) return undefined;
+  const workload = await liveWorkload(context, namespace, replacedIn(set));
+  if (!workload) return { before: undefined, withSecrets: [] };
+  return { before: await readLogins(context, workload), withSecrets: await usersWithSecrets(context, workload) };
 }
 
 export async function reportOldLogins(
   context: Context,
   namespace: string,
   manifest: KubeObject,
-  { before }: LoginsToKeep,
+  kept: LoginsToKeep,
 ): Promise<void> {
   const workload = await liveWorkload(context, namespace, manifest);
   if (!workload || !hasLogins(workload)) return;
-  const withSecrets = await usersWithSecrets(context, workload);
+  const withSecrets = [...kept.withSecrets, ...(await usersWithSecrets(context, workload))];
   reportOldAccess(context, {
-    before,
+    before: kept.before,
     after: await readLogins(context, workload),
     isDescendant: true,
-    hasSecret: (user) => withSecrets.includes(user),
+    hasSecret: (user) => withSecrets.some((each) => standsFor(each, user)),
   });
 }

@@ -27,3 +27,22 @@ select 'tls', encode(convert_to(string_agg(format(E'%s = ''%s''\n', name, replac
 from pg_settings where name ~ '^ssl' and strpos(sourcefile, current_setting('data_directory') || '/') = 1 and current_setting('ssl') = 'on'
 having count(*) > 0;
 select 'safeguard', 'ssl = on' where current_setting('ssl') = 'on';
+select current_setting('hba_file') = current_setting('data_directory') || '/pg_hba.conf' as has_rules \gset
+select 'object', 'hba' where :'has_rules';
+-- Some entrypoints append the same rule at each start. Only its first occurrence can match.
+select 'safeguard', 'other rules in pg_hba.conf', 'hba', 'hba', md5(string_agg(rule, ',' order by place)) from (
+  select regexp_replace(line, '#.*|\s', '', 'g') as rule, min(place) as place
+  from regexp_split_to_table(case when :'has_rules' then encode(pg_read_binary_file('pg_hba.conf'), 'escape') end, chr(10))
+    with ordinality lines (line, place) group by 1
+) rules where rule <> '' having count(*) > 0;
+-- A role's settings can restrict it, as default_transaction_read_only does.
+select 'database', oid, encode(convert_to(datname, getdatabaseencoding()), 'hex') from pg_database;
+select 'settings', encode(convert_to(coalesce(rolname, ''), getdatabaseencoding()), 'hex'), setdatabase,
+  encode(convert_to(setconfig::text, getdatabaseencoding()), 'hex')
+from pg_db_role_setting left join pg_roles on pg_roles.oid = setrole where setrole <> 0 or setdatabase = 0;
+select 'safeguard', regexp_replace(format('other settings for role %I', rolname), '[[:cntrl:]]', '?', 'g'), hex, hex,
+  md5(coalesce((select string_agg(entry, ',' order by entry) from pg_db_role_setting, unnest(setconfig) entry
+    where setrole = pg_roles.oid and setdatabase = 0), ''))
+from pg_roles, encode(convert_to(rolname, getdatabaseencoding()), 'hex') hex where rolname !~ '^pg_';
+-- Each version gives PUBLIC and its predefined roles other privileges on the catalogs.
+select 'object', key, key from concat('version', current_setting('server_version_num')::int / 10000) key;

@@ -20,7 +20,7 @@ for file in $files; do
   # shellcheck disable=SC2016
   [ "$others" != lock ] || $as sh -c 'mkdir -p "$(dirname "$1")" && touch "$1"' sh "./$(unhex "$file")"
 done
-change_roles "$(with_rows "^(account|file|tls|privilege${tab}[0-9a-f]*${tab}member/)" "$ROLES_SQL")" "$@"
+change_roles "$(with_rows "^(account|database|settings|file|tls|privilege${tab}[0-9a-f]*${tab}member/)" "$ROLES_SQL")" "$@"
 
 # Only a prepared transaction can hold a lock here, and it will not end.
 for each in $(printf '%s\n' "$said" | sed -n 's/.*perdure-database \([0-9]*\) \([0-9a-f]*\)$/\1|\2/p'); do

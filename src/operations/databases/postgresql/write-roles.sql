@@ -1,7 +1,8 @@
--- Gives the roles their present logins, attributes and memberships, and lists the databases. `given` has the rows of `read`.
+-- Gives the roles their present logins, attributes, memberships and settings, and lists the databases. `given` has the rows of `read`.
 do $$
 declare
   is_descendant bool = current_setting('perdure.others') = 'lock';
+  is_same_cluster bool = (select to_hex(system_identifier) from pg_control_system()) = current_setting('perdure.identity');
   account record;
   entry record;
   names text[] = '{}';
@@ -40,9 +41,22 @@ begin
       convert_from(decode(holder, 'hex'), 'SQL_ASCII') member, convert_from(decode(split_part(what, '/', 2), 'hex'), 'SQL_ASCII') role_name,
       split_part(what, '/', 3) options
     where (is_descendant or member = any (created)) and exists (select from pg_authid where rolname = role_name)
+      -- Before 16, a membership that limits INHERIT or SET would give more than it did.
+      and (current_setting('server_version_num')::int >= 160000 or options not like '%false%')
   loop
     execute format('grant %I to %I %s', entry.role_name, entry.member, 'with ' || nullif(entry.options, ''));
   end loop;
+
+  -- ALTER ROLE would parse each value again. The settings for a database that has been dropped since stay.
+  create temporary table databases as select 0::oid as present, 0::oid as own union all
+    select f[2]::oid, oid from given, pg_database where case when f[1] <> 'database' then false
+      when is_same_cluster then f[2] = oid::text else f[3] = encode(convert_to(datname, getdatabaseencoding()), 'hex') end;
+  create temporary table holders as select oid, encode(convert_to(rolname, getdatabaseencoding()), 'hex') as hex from pg_authid
+    where rolname = any (case when is_descendant then names else created end) union all select 0, '' where is_descendant;
+  delete from pg_db_role_setting
+    where setrole in (select oid from holders) and setdatabase in (select own from databases) and (setrole <> 0 or setdatabase = 0);
+  insert into pg_db_role_setting select own, holders.oid, convert_from(decode(f[4], 'hex'), 'SQL_ASCII')::text[]
+    from given join holders on f[1] = 'settings' and f[2] = hex join databases on f[3] = present::text;
 
   if not is_descendant then return; end if;
   for entry in select convert_from(decode(f[2], 'hex'), 'SQL_ASCII') as path, decode(f[3], 'hex') as content from given where f[1] = 'file'

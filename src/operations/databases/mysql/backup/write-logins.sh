@@ -10,6 +10,8 @@ quoted() { printf "QUOTE(CONVERT(X'%s' USING utf8mb4))" "$1"; }
 create() { printf '%s\n' "$session SET @create = CONCAT($1); PREPARE creation FROM @create; EXECUTE creation; ${2:-}" | sql; }
 
 sed -n "s/^role$tab//p" "$present" | while read -r name; do
+  # MariaDB's role PUBLIC comes into being with its first grant.
+  if [ "$name" = 5055424C4943 ]; then sql -e "$session GRANT USAGE ON *.* TO PUBLIC" </dev/null 2>/dev/null || :; continue; fi
   create "'CREATE ROLE IF NOT EXISTS ', $(quoted "$name")" "DELETE FROM mysql.roles_mapping WHERE user = '$account';"
 done
 existing=$(sql -e "SELECT $key FROM $accounts" </dev/null)
@@ -34,6 +36,10 @@ run_statements() {
 }
 if [ "$others" = lock ]; then
   changes="$changes UPDATE $accounts SET $lock WHERE $clients AND $key NOT IN ($given);"
+  # A locked account would hide one that matches the same client less exactly.
+  printf '%s\n' "$session SELECT CONCAT('DROP USER ', QUOTE(user), '@', QUOTE(host), ';') FROM $accounts WHERE $clients AND $key NOT IN ($given)
+    AND (user = '' OR HEX(user) IN (SELECT HEX(user) FROM $accounts WHERE $key IN ($given)))" | sql --raw >"$work/hiding"
+  { echo "$session" && cat "$work/hiding"; } | sql
   read_own
   only_in "$work/own" "$present" | while IFS= read -r row; do
     objects=${row##*"$tab"}

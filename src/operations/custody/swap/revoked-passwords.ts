@@ -1,0 +1,56 @@
+// The way back from a migration brings back the former workload's Secrets, with the passwords of their time.
+import type { KubeObject } from '../../../schema/object.ts';
+import { accountsOf } from '../../accounts/find.ts';
+import { decoded, readSources, type SecretKey, type Sources } from '../../accounts/sources.ts';
+import type { Context } from '../../base/context.ts';
+import { listed } from '../../base/text.ts';
+import { workloadOf } from '../../workload/database.ts';
+import { nameOf, typed } from '../../workload/objects.ts';
+import { mayHaveChangedSince } from '../../workload/passwords.ts';
+import { refuseUnlessAccepted } from '../risks.ts';
+import type { VolumeSet } from './volume-set.ts';
+
+interface StoredPassword {
+  readonly user: string;
+  readonly secret: SecretKey;
+  readonly password: string | undefined;
+}
+
+/** The passwords in a workload's Secrets. Those in `recorded` take the place of the live ones. */
+async function passwordsOf(
+  context: Context,
+  namespace: string,
+  workload: KubeObject,
+  recorded: readonly KubeObject[] = [],
+): Promise<readonly StoredPassword[]> {
+  const { set, profile } = await workloadOf(
+    context,
+    typed({ ...workload, metadata: { ...workload.metadata, namespace } }),
+  );
+  if (profile === undefined) return [];
+  const secrets = recorded.filter(({ kind }) => kind === 'Secret');
+  const sources: Sources = new Map([
+    ...(await readSources(context, namespace, [set])),
+    ...secrets.map((each) => [`Secret/${nameOf(each)}`, decoded(each)] as const),
+  ]);
+  return accountsOf(set, profile, sources).flatMap(({ user, secret }) =>
+    secret ? { user, secret, password: sources.get(`Secret/${secret.name}`)?.[secret.key]?.replace(/\n+$/, '') } : [],
+  );
+}
+
+/** @throws OperationError if a password has changed since the migration, so that `set` would make the earlier one valid */
+export async function checkNoRevokedPassword(context: Context, set: VolumeSet, inService: KubeObject): Promise<void> {
+  const { namespace, workload, objects, createdAt } = set;
+  const earlier = await passwordsOf(context, namespace, workload, objects);
+  const changed = new Set<string>();
+  for (const { user, secret, password } of await passwordsOf(context, namespace, inService)) {
+    const differs = earlier.some((each) => each.user === user && each.password !== password);
+    if (differs && (await mayHaveChangedSince(context, namespace, secret.name, createdAt))) changed.add(user);
+  }
+  if (changed.size > 0)
+    refuseUnlessAccepted(
+      context,
+      'locked-accounts',
+      `the password of ${listed([...changed], 8)} has changed since the migration. The earlier one would be valid again, and the present one rejected, until you run perdure rotate`,
+    );
+}
