@@ -115,6 +115,9 @@ describe.skipIf(kubectl === undefined || !hasPostgres || redis === null)('the ch
     await backUp(cluster.kube, 'sts/pg', store);
     await sql('alter table "a b".bulk set unlogged; create unlogged sequence "a b".numbers');
     await backUp(cluster.kube, 'sts/pg', store, '--log');
+    await expect(restore(cluster.kube, join(store, 'pg'), '--in-place', '--dry-run')).rejects.toThrow(
+      /the log does not have the data of unlogged.*--accept volatile-data/,
+    );
     const replayed = await harmed(restore(cluster.kube.in('replayed'), join(store, 'pg')));
     expect(replayed.warnings.join()).toMatch(/the log does not have the data of unlogged/);
     await cluster.kube.ok(['delete', 'namespace', 'replayed', '--wait=false']);

@@ -145,6 +145,13 @@ describe.skipIf(!kubectl || !hasPostgres)('migrate', { concurrent: true }, () =>
     expect(atob((await kube.json(['get', 'secret', 'new'])).data.new)).toBe('present');
 
     await kube.ok(['delete', 'secret', 'old']);
+    const setSecret = (password: string) =>
+      kube.ok(['patch', 'secret', 'new', '-p', JSON.stringify({ stringData: { new: password } })]);
+    await setSecret('rotated');
+    await expect(perdure(['volumes', 'use', result.keptVolumes[0]])).rejects.toThrow(
+      /password of postgres has changed since the migration.*locked-accounts/,
+    );
+    await setSecret('present');
     await sql(
       'sts/new',
       "create subscription feed connection 'host=127.0.0.1' publication orders with (connect = false)",

@@ -30,9 +30,10 @@ describe.skipIf(subject.programs().includes(null))(`a dump of ${flavor}`, () => 
   it('lists what it cannot carry', () => {
     source.ask(`USE s; CREATE VIEW sys.mine AS SELECT 1; CREATE TABLE heap ENGINE = MEMORY SELECT 1 n;
       CREATE TABLE t (b BLOB, j JSON); INSERT INTO t (b) VALUES ('x'); UPDATE t SET j = JSON_ARRAY(b)`);
-    const kinds = ['volatile', 'missing', 'altered'];
+    const kinds = ['volatile', 'emptied', 'missing', 'altered'];
     const listed = kinds.flatMap((wanted) => source.survey().flatMap(([kind, name]) => (kind === wanted ? name : [])));
     expect(listed).toEqual([
+      'the rows of table s.heap',
       'the rows of table s.heap',
       'view sys.mine',
       ...(flavor === 'mysql' ? ['the exact values of s.t.j'] : []),
