@@ -8,7 +8,7 @@ import { workloadOf } from '../../workload/database.ts';
 import { nameOf, typed } from '../../workload/objects.ts';
 import { mayHaveChangedSince } from '../../workload/passwords.ts';
 import { refuseUnlessAccepted } from '../risks.ts';
-import type { VolumeSet } from './volume-set.ts';
+import { objectsOf, type VolumeSet } from './volume-set.ts';
 
 interface StoredPassword {
   readonly user: string;
@@ -40,8 +40,8 @@ async function passwordsOf(
 
 /** @throws OperationError if a password has changed since the migration, so that `set` would make the earlier one valid */
 export async function checkNoRevokedPassword(context: Context, set: VolumeSet, inService: KubeObject): Promise<void> {
-  const { namespace, workload, objects, createdAt } = set;
-  const earlier = await passwordsOf(context, namespace, workload, objects);
+  const { namespace, workload, createdAt } = set;
+  const earlier = await passwordsOf(context, namespace, workload, await objectsOf(context, set));
   const changed = new Set<string>();
   for (const { user, secret, password } of await passwordsOf(context, namespace, inService)) {
     const differs = earlier.some((each) => each.user === user && each.password !== password);

@@ -64,10 +64,16 @@ describe("Cassandra's verdicts", () => {
     expect([mayStop.why?.reason, mayStop.downtimeOnly, healthy.value]).toEqual([reason, reason && true, true]);
   });
 
-  it('does not stop the one node that connects two others', () => {
+  it('stops no other node if only one has heard that a node is down', () => {
     const state = cluster([{ ring: seeing(B, 'DN') }]);
     expect(codes(state, 'healthy')).toEqual([undefined, undefined, undefined]);
-    expect(codes(state, 'mayStop')).toEqual([undefined, undefined, NOT_NORMAL]);
+    expect(codes(state, 'mayStop')).toEqual([NOT_NORMAL, undefined, NOT_NORMAL]);
+  });
+
+  it('lets a node that is cut off restart', () => {
+    const alone = { ring: RING.map((each) => (each === A ? each : { ...each, state: 'DN' })) };
+    const state = cluster([alone, { ring: seeing(A, 'DN') }, { ring: seeing(A, 'DN') }]);
+    expect(codes(state, 'mayStop')[0]).toBeUndefined();
   });
 
   it('wants one schema version among the nodes of one release', () => {

@@ -67,7 +67,9 @@ export function whyOthersNeed(member: Member, cluster: Cluster): Reason | null {
   const peers = peersOf(member, cluster);
   const id = entryOf(member, member)?.id;
   const isOther = (each: Endpoint): boolean => each.address !== member.address && (each.id === null || each.id !== id);
-  for (const view of peers.length === 0 ? [member] : peers) {
+  // A node that is cut off sees all others as down. A healthy one may be the first to hear of a node's shutdown.
+  const isWitness = peers.length === 0 || whyUnhealthy(member, cluster) === null;
+  for (const view of isWitness ? [...peers, member] : peers) {
     const odd = view.ring.find((each) => isOther(each) && each.state !== 'UN');
     if (odd) return WHY.CassandraNotNormal({ node: nameAt(odd.address, cluster), state: odd.state, seenBy: view.name });
     const unknown = peers.find((each) => entryOf(each, view) === undefined);
