@@ -1,7 +1,8 @@
 // What `perdure migrate` plans and proves, on the simulated cluster of the sequence search.
 import { expect, it } from 'vitest';
-import { ROLES, STATEFUL_SETS } from '../../src/client/resources.ts';
+import { POD_DISRUPTION_BUDGETS, ROLES, STATEFUL_SETS } from '../../src/client/resources.ts';
 import { BACKUP_SCHEDULES } from '../../src/operations/base/backup-schedule.ts';
+import { marked } from '../../src/operations/base/protect-mark.ts';
 import { BACKUP_SCHEDULE_CRD } from '../../src/operations/crds/backup-schedule.ts';
 import { migrate, releaseVolumes, useVolumes } from '../../src/operations/index.ts';
 import { NAMESPACE as namespace } from '../sequences/database.ts';
@@ -116,4 +117,18 @@ it("lets the Jobs of the database's schedule reach the new pods and Secret", () 
       rule('secrets', 'get', ['store']),
       rule('pods/exec', 'create', expect.arrayContaining(['store-0'])),
     ]);
+  }));
+
+it("moves protect's disruption budget to the new pods, and back", () =>
+  withRelease({}, async ({ scene, there, run }) => {
+    const { client } = scene.world;
+    const budgets = { ...POD_DISRUPTION_BUDGETS, namespace };
+    const { selector } = scene.workload('first').spec;
+    const budget = { apiVersion: 'policy/v1', kind: 'PodDisruptionBudget', metadata: { name: 'own' } };
+    await client.create(budgets, marked({ ...budget, spec: { maxUnavailable: 1, selector } }));
+    const [name] = (await there()).result.keptVolumes;
+    expect(scene.workload('second').spec.selector).not.toEqual(selector);
+    expect((await client.get(budgets, 'own')).spec.selector).toEqual(scene.workload('second').spec.selector);
+    expect((await run(useVolumes, { name })).status).toBe('completed');
+    expect((await client.get(budgets, 'own')).spec.selector).toEqual(selector);
   }));

@@ -8,11 +8,11 @@ import { expires, storeAccess, storeCa, storeSettings } from '../backup/stores/j
 import { passwordIn } from '../backup/stores/restic-access.ts';
 import type { BackupSchedule } from '../base/backup-schedule.ts';
 import { type Context, OperationError } from '../base/context.ts';
+import { marked } from '../base/protect-mark.ts';
 import { refuseUnlessAccepted } from '../custody/risks.ts';
 import { caSourceOf } from '../schedules/job-store.ts';
 import { readCa, readEntries } from '../schedules/store-entries.ts';
 import { keySecretOf } from './key.ts';
-import { marked } from './manifests.ts';
 import { readExisting } from './read.ts';
 import { accessFields, caOf, caText, isSavedStore } from './store-access.ts';
 

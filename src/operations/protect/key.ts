@@ -7,8 +7,8 @@ import { readKeyFileIfAny, writeKeyFile } from '../backup/age/key-file.ts';
 import { keyText, parseKeys } from '../backup/age/keys.ts';
 import type { BackupSchedule } from '../base/backup-schedule.ts';
 import { type Context, failedTo, OperationError } from '../base/context.ts';
+import { marked } from '../base/protect-mark.ts';
 import { nullIfMissing } from '../base/reads.ts';
-import { marked } from './manifests.ts';
 import type { KeyPlan } from './options.ts';
 
 type Place = Pick<KeyPlan, 'secret' | 'entry'>;

@@ -1,11 +1,11 @@
 import type { KubeObject } from '../../schema/object.ts';
 import { type Context, OperationError } from '../base/context.ts';
+import { isMarked } from '../base/protect-mark.ts';
 import { unlessForbidden } from '../base/reads.ts';
 import { initSecretsOf } from '../members/init-login.ts';
 import { WEBHOOK } from '../operator/configuration.ts';
 import { readInstallation } from '../operator/install/installation.ts';
 import { binding, role, serviceAccount } from '../operator/install/rbac.ts';
-import { isMarked } from './manifests.ts';
 import type { ProtectFacts } from './plan.ts';
 
 /**

@@ -1,10 +1,9 @@
 import type { KubeObject } from '../../schema/object.ts';
 import { pick } from '../backup/stores/job-settings.ts';
 import { RUN_NOW_ANNOTATION } from '../base/backup-schedule.ts';
+import { marked } from '../base/protect-mark.ts';
 import { widened } from '../workload/job-rules.ts';
 import { IDENTITY_ANNOTATIONS } from './identity.ts';
-
-const [LABEL, CREATOR] = ['app.kubernetes.io/created-by', 'perdure-protect'];
 
 /** This annotation on a new BackupSchedule requests a first backup, followed by a restore test. */
 export const FIRST_RUN = { [RUN_NOW_ANNOTATION]: 'protect' };
@@ -14,16 +13,6 @@ export const LOG_DECLINED = { 'perdure.dev/log': 'declined' };
 
 export const hasDeclinedLog = ({ metadata }: KubeObject): boolean =>
   metadata.annotations?.['perdure.dev/log'] === 'declined';
-
-/**
- * Labels an object as created by `protect`. A later run recognizes the label even if a GitOps tool applied the object.
- */
-export const marked = (object: KubeObject): KubeObject => ({
-  ...object,
-  metadata: { ...object.metadata, labels: { ...object.metadata.labels, [LABEL]: CREATOR } },
-});
-
-export const isMarked = ({ metadata }: KubeObject): boolean => metadata.labels?.[LABEL] === CREATOR;
 
 /**
  * Builds the manifest for an object that an earlier run of `protect` created. The user may have edited the object since

@@ -5,10 +5,10 @@ import { CLUSTER_ROLE_BINDINGS, PERSISTENT_VOLUME_CLAIMS, ROLE_BINDINGS } from '
 import type { KubeObject } from '../../schema/object.ts';
 import { StatusError } from '../../schema/status.ts';
 import type { Context } from '../base/context.ts';
+import { isMarked } from '../base/protect-mark.ts';
 import type { Reason } from '../base/reason.ts';
 import { waitUntil } from '../changes/wait.ts';
 import { describeObject } from '../operator/install/owned.ts';
-import { isMarked } from './manifests.ts';
 import { readExisting, targetFor } from './read.ts';
 import { gap } from './reasons.ts';
 

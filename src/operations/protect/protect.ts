@@ -10,6 +10,7 @@ import {
   OperationError,
   unlessCancelled,
 } from '../base/context.ts';
+import { isMarked, marked } from '../base/protect-mark.ts';
 import type { Reason } from '../base/reason.ts';
 import { check } from '../check/check.ts';
 import { accepting } from '../custody/risks.ts';
@@ -28,7 +29,7 @@ import { planKey, provideKey } from './key.ts';
 import { chooseLog } from './log.ts';
 import { LogSettings } from './log-settings.ts';
 import { loginRole } from './login-role.ts';
-import { hasDeclinedLog, isMarked, LOG_DECLINED, manifestOf, marked } from './manifests.ts';
+import { hasDeclinedLog, LOG_DECLINED, manifestOf } from './manifests.ts';
 import type { Order, ProtectOptions, ProtectPlan, ProtectResult } from './options.ts';
 import { adopt, ownedBy, untilCollected } from './ownership.ts';
 import { planProtection } from './plan.ts';

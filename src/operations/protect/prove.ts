@@ -3,6 +3,7 @@
 import { readWorkload } from '../backup/source.ts';
 import { BACKUP_SCHEDULES, type BackupSchedule } from '../base/backup-schedule.ts';
 import type { Context } from '../base/context.ts';
+import { isMarked } from '../base/protect-mark.ts';
 import { unlessForbidden } from '../base/reads.ts';
 import { flagFor } from '../custody/risks.ts';
 import { filesMayLag } from '../databases/file-copies.ts';
@@ -12,7 +13,6 @@ import { widened } from '../workload/job-rules.ts';
 import { whyCopiesFail } from './backup-method.ts';
 import { moverRole } from './backup-objects.ts';
 import { type BackupOutcome, firstBackup } from './first-backup.ts';
-import { isMarked } from './manifests.ts';
 import type { Order } from './options.ts';
 import { readExisting, targetFor } from './read.ts';
 import { gap } from './reasons.ts';

@@ -1,8 +1,8 @@
 import type { KubeObject } from '../../schema/object.ts';
 import type { BackupSchedule } from '../base/backup-schedule.ts';
 import type { Context } from '../base/context.ts';
+import { isMarked } from '../base/protect-mark.ts';
 import { classAmong, newTwinOf, readClasses, retainsVolumes, twinAmong } from '../workload/temporary-classes.ts';
-import { isMarked } from './manifests.ts';
 import type { ProtectFacts } from './plan.ts';
 
 /** The StorageClasses with which a schedule's Jobs leave no volume behind. All workloads of a class share its twin. */

@@ -1,9 +1,13 @@
-// Moves a DataPolicy and BackupSchedules to the workloads that a database has been migrated to.
+// Moves a DataPolicy, its budget and BackupSchedules to the workloads that a database has been migrated to.
 
 import { deepEqual } from '../../../base/json.ts';
+import { POD_DISRUPTION_BUDGETS } from '../../../client/resources.ts';
+import type { KubeObject } from '../../../schema/object.ts';
 import { BACKUP_SCHEDULES, type BackupSchedule } from '../../base/backup-schedule.ts';
 import type { Context } from '../../base/context.ts';
 import { DATA_POLICIES, setsOf } from '../../base/data-policy.ts';
+import { selects } from '../../base/facts/selects.ts';
+import { isMarked } from '../../base/protect-mark.ts';
 import { nullIfMissing } from '../../base/reads.ts';
 import { readPolicyOf } from '../../policy/reader.ts';
 import { nameOf } from '../../workload/objects.ts';
@@ -34,6 +38,22 @@ async function movePolicy(
   if (!deepEqual(spec, policy.spec))
     await client.patch({ ...DATA_POLICIES, namespace }, nameOf(policy), 'json', [
       { op: 'add', path: '/spec', value: spec },
+    ]);
+}
+
+/** Moves the budget that `protect` has created, unless the new pods have one. With two, every eviction would fail. */
+async function moveBudget({ client }: Context, namespace: string, { own, replaces }: Migration): Promise<void> {
+  const from = replaces[0]?.workload;
+  const to = own[0]?.workload;
+  if (from === undefined || to === undefined) return;
+  const budgets = { ...POD_DISRUPTION_BUDGETS, namespace };
+  const { items } = await client.list<KubeObject>(budgets);
+  const covering = ({ spec }: KubeObject): readonly KubeObject[] =>
+    items.filter((each) => selects(each.spec.selector, spec.template.metadata.labels));
+  const budget = covering(from).find(isMarked);
+  if (budget !== undefined && covering(to).length === 0)
+    await client.patch(budgets, nameOf(budget), 'json', [
+      { op: 'add', path: '/spec/selector', value: to.spec.selector },
     ]);
 }
 
@@ -76,6 +96,7 @@ async function moveSchedules(context: Context, namespace: string, migration: Mig
 export async function moveProtection(context: Context, namespace: string, migration: Migration): Promise<void> {
   for (const [kind, move] of Object.entries({
     DataPolicy: movePolicy,
+    PodDisruptionBudget: moveBudget,
     'Role of backup Jobs': extendJobRoles,
     BackupSchedule: moveSchedules,
   }))
