@@ -149,7 +149,7 @@ describe.skipIf(!kubectl || !hasPostgres)('migrate', { concurrent: true }, () =>
       kube.ok(['patch', 'secret', 'new', '-p', JSON.stringify({ stringData: { new: password } })]);
     await setSecret('rotated');
     await expect(perdure(['volumes', 'use', result.keptVolumes[0]])).rejects.toThrow(
-      /password of postgres has changed since the migration.*locked-accounts/,
+      /password of postgres has changed since.*locked-accounts/,
     );
     await setSecret('present');
     await sql(

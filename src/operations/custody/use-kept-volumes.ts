@@ -134,10 +134,8 @@ async function checkUse(
   await checkCanStop(context, current);
   await checkSharedPositions(context, typed(current));
   await checkWayBack(context, typed(current));
-  if (set.migration !== undefined) {
-    await checkNoRevokedPassword(context, set, current);
-    return checkOtherSide(context, set);
-  }
+  await checkNoRevokedPassword(context, set, current);
+  if (set.migration !== undefined) return checkOtherSide(context, set);
   await checkReplicaSets(context, typed(current));
   await checkServicesFollow(context, typed(current), typed(set.workload), set.objects);
   warnOfImmutableFields(context, typed(set.workload), typed(current));

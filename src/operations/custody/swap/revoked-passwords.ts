@@ -1,4 +1,4 @@
-// The way back from a migration brings back the former workload's Secrets, with the passwords of their time.
+// Kept volumes return with the Secrets that a migration or a restore has replaced, and so with the passwords of their time.
 import type { KubeObject } from '../../../schema/object.ts';
 import { accountsOf } from '../../accounts/find.ts';
 import { decoded, readSources, type SecretKey, type Sources } from '../../accounts/sources.ts';
@@ -38,19 +38,22 @@ async function passwordsOf(
   );
 }
 
-/** @throws OperationError if a password has changed since the migration, so that `set` would make the earlier one valid */
+/** @throws OperationError if a password has changed since the swap, so that `set` would make the earlier one valid */
 export async function checkNoRevokedPassword(context: Context, set: VolumeSet, inService: KubeObject): Promise<void> {
-  const { namespace, workload, createdAt } = set;
+  const { namespace, workload, migration, objects, createdAt } = set;
+  if (migration === undefined && !objects.some(({ kind }) => kind === 'Secret')) return;
+  // A restore writes the Secrets itself, just before it creates the workload.
+  const since = migration === undefined ? (inService.metadata.creationTimestamp ?? '') : createdAt;
   const earlier = await passwordsOf(context, namespace, workload, await objectsOf(context, set));
   const changed = new Set<string>();
   for (const { user, secret, password } of await passwordsOf(context, namespace, inService)) {
     const differs = earlier.some((each) => each.user === user && each.password !== password);
-    if (differs && (await mayHaveChangedSince(context, namespace, secret.name, createdAt))) changed.add(user);
+    if (differs && (await mayHaveChangedSince(context, namespace, secret.name, since))) changed.add(user);
   }
   if (changed.size > 0)
     refuseUnlessAccepted(
       context,
       'locked-accounts',
-      `the password of ${listed([...changed], 8)} has changed since the migration. The earlier one would be valid again, and the present one rejected, until you run perdure rotate`,
+      `the password of ${listed([...changed], 8)} has changed since these volumes were replaced. The earlier one would be valid again, and the present one rejected, until you run perdure rotate`,
     );
 }
