@@ -243,12 +243,14 @@ it.skipIf(postgresql.programs().includes(null))('notices older rules and definer
   server.ask(`alter view v set (security_invoker); alter function f security invoker;
     alter role app set default_transaction_read_only = on`);
   server.run(['sh', '-c', 'echo host all app all reject >>"$DATA/pg_hba.conf"']);
-  const [harm] = accessHarms({
+  server.run(['sh', '-c', 'sed -i "/^local *replication/d" "$DATA/pg_hba.conf"']);
+  const [revived, harm] = accessHarms({
     before: loginsOf(server, postgresql),
     after,
     isDescendant: true,
     hasSecret: () => false,
   });
+  expect(revived.text).toContain('local clients in pg_hba.conf');
   for (const part of ['pg_hba.conf', 'role app', 'view public.v', 'function public.f()'])
     expect(harm.text).toContain(part);
 });

@@ -30,12 +30,17 @@ select 'safeguard', 'ssl = on' where current_setting('ssl') = 'on';
 select current_setting('hba_file') = current_setting('data_directory') || '/pg_hba.conf' as has_rules \gset
 select 'object', 'hba' where :'has_rules';
 -- Some entrypoints append the same rule at each start. Only its first occurrence can match.
--- A migration adds the new chart's rules for the socket.
-select 'safeguard', 'other rules in pg_hba.conf', 'hba', 'hba', md5(string_agg(rule, ',' order by place)) from (
-  select regexp_replace(line, '#.*|\s', '', 'g') as rule, min(place) as place
+-- A migration puts the new chart's rules for the socket first, so those are compared one by one.
+with rules as (
+  select rule, min(place) as place, rule ~ '^local' and rule !~ 'reject$' as admits_socket
   from regexp_split_to_table(case when :'has_rules' then encode(pg_read_binary_file('pg_hba.conf'), 'escape') end, chr(10))
-    with ordinality lines (line, place) group by 1
-) rules where rule <> '' and (rule !~ '^local' or rule ~ 'reject$') having count(*) > 0;
+    with ordinality lines (line, place), regexp_replace(line, '#.*|\s', '', 'g') rule
+  where rule <> '' group by rule
+)
+select 'safeguard', 'other rules in pg_hba.conf', 'hba', 'hba', md5(string_agg(rule, ',' order by place))
+from rules where not admits_socket having count(*) > 0
+union all
+select 'privilege', encode('local clients in pg_hba.conf', 'hex'), md5(rule), 'hba', 'hba' from rules where admits_socket;
 -- A role's settings can restrict it, as default_transaction_read_only does.
 select 'database', oid, encode(convert_to(datname, getdatabaseencoding()), 'hex') from pg_database;
 select 'settings', encode(convert_to(coalesce(rolname, ''), getdatabaseencoding()), 'hex'), setdatabase,
