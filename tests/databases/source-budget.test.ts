@@ -44,7 +44,8 @@ describe.skipIf(postgresql.programs().includes(null))('PostgreSQL', () => {
   });
 
   it('gives up on the lock of a prepared transaction, in the source and in its restored copy', async () => {
-    const [source, copy] = [await Server.create(postgresql), await Server.create(postgresql)];
+    const source = await Server.create(postgresql);
+    const copy = await Server.create(postgresql);
     onTestFinished(async () => void (await Promise.all([source.remove(), copy.remove()])));
     await source.initialize();
     source.ask('alter system set max_prepared_transactions = 1');
@@ -59,7 +60,8 @@ describe.skipIf(postgresql.programs().includes(null))('PostgreSQL', () => {
   });
 
   it('replays a log that needs a limit which was raised after the backup', async () => {
-    const [source, copy] = [await Server.create(postgresql), await Server.create(postgresql)];
+    const source = await Server.create(postgresql);
+    const copy = await Server.create(postgresql);
     onTestFinished(async () => void (await Promise.all([source.remove(), copy.remove()])));
     await source.initialize();
     source.ask("create table t (n int); alter system set wal_keep_size = '1GB'; select pg_reload_conf()");

@@ -242,7 +242,9 @@ async function carryOut(run: MigrationRun, source: Source, method: Method): Prom
     if (earlier === undefined) await backUp();
     const rehearsal = rehearses(options) ? await tryOnCopy() : undefined;
     const rest: MigrateResult = {
-      ...{ ...plan, steps: [...savingLater, cutOver, CHECK], backup: journal.state.backup ?? earlier?.backup },
+      ...plan,
+      steps: [...savingLater, cutOver, CHECK],
+      backup: journal.state.backup ?? earlier?.backup,
       ...(rehearsal && {
         risks: [...new Set([...findingsOf(rehearsal), ...plan.risks])],
         expectedPauseSeconds: rehearsal.pauseSeconds,

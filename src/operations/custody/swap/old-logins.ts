@@ -21,12 +21,8 @@ async function liveWorkload(context: Context, namespace: string, manifest: KubeO
   return live && workloadOf(context, typed(live));
 }
 
-/** Undefined if the user has gone back to other Secrets, or if an external server has the data. */
-export async function loginsToKeep(context: Context, set: VolumeSet): Promise<LoginsToKeep | undefined> {
-  const { namespace, migration, objects } = set;
-  const hasOtherSecrets = migration === undefined && objects.some(({ kind }) => kind === 'Secret');
-  if (hasOtherSecrets || migration?.external !== undefined) return undefined;
-  const workload = await liveWorkload(context, namespace, replacedIn(set));
+export async function loginsToKeep(context: Context, set: VolumeSet): Promise<LoginsToKeep> {
+  const workload = await liveWorkload(context, set.namespace, replacedIn(set));
   if (!workload) return { before: undefined, withSecrets: [] };
   return { before: await readLogins(context, workload), withSecrets: await usersWithSecrets(context, workload) };
 }
