@@ -12,8 +12,11 @@ const PARTITIONS = 3;
 const RECORDS = 200;
 const RECORD_BYTES = 400_000;
 const BROKERS = { 0: 'kafka-0', 100: 'kafka-broker-0', 101: 'kafka-broker-1' };
+const partitionBytes = new Map<string, number>();
+/** The faults hit this topic's moves first. */
+let watchedTopic: keyof typeof TOPICS;
 
-const admin = (t: TrialSet, method: string, options?: object) => t.writer.call('administer', method, options);
+const admin = (t: TrialSet, method: string, options?: unknown) => t.writer.call('administer', method, options);
 const tool = (t: TrialSet, name: string, args: string) =>
   t.sh('kafka-0', `kafka-${name}.sh --bootstrap-server localhost:9092 ${args}`);
 
@@ -35,6 +38,8 @@ describeFaults({
     if (kind !== 'ConfigMap' || metadata.name !== 'kafka') return;
     Object.assign(data, {
       KAFKA_CONTROLLER_QUORUM_VOTERS: '0@kafka-0.kafka:9093',
+      KAFKA_BROKER_SESSION_TIMEOUT_MS: '6000',
+      KAFKA_BROKER_HEARTBEAT_INTERVAL_MS: '1000',
       KAFKA_MIN_INSYNC_REPLICAS: '1',
       KAFKA_OFFSETS_TOPIC_NUM_PARTITIONS: '1',
       KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR: '2',
@@ -51,10 +56,13 @@ describeFaults({
       const topics = [{ topic, replicationFactor, numPartitions: PARTITIONS }];
       await retry('the topic exists', () => admin(t, 'createTopics', { topics }));
       for (let n = 0; n < RECORDS; n++) await retry('a write', () => t.writer.call('write', n, topic, RECORD_BYTES));
+      for (const { partition, high } of await admin(t, 'fetchTopicOffsets', topic))
+        partitionBytes.set(`${topic}-${partition}`, high * RECORD_BYTES);
     }
   },
   // Only a scale-up is throttled by the policy, and it refuses to start beside another throttle.
   async before(t, direction) {
+    watchedTopic = direction === 'up' ? 'double' : 'single';
     const change = (setting: string, value: string) =>
       direction === 'down' ? `--add-config '${setting}=${value}'` : `--delete-config ${setting}`;
     const isThrottled = (await tool(t, 'configs', '--describe --entity-type brokers')).includes('throttled');
@@ -70,14 +78,18 @@ describeFaults({
     const areReady = await Promise.all(Object.values(BROKERS).map(t.isReady));
     if (brokers.length < areReady.length || areReady.includes(false)) return undefined;
     const moves = topics.flatMap(({ name, partitions }) =>
-      partitions.map(({ partition, replicas, addingReplicas: [to], removingReplicas: [from = replicas[0]] }) => ({
-        from: BROKERS[from],
+      partitions.map(({ partition, replicas, addingReplicas: [to] }) => ({
+        from: BROKERS[replicas[replicas.indexOf(to) - 1]],
         to: BROKERS[to],
         what: `${name}-${partition}`,
       })),
     );
-    const copying = moves.filter(({ to }) => to !== undefined);
-    return copying.find(({ what }) => what.startsWith('single')) ?? copying[0];
+    const copying = moves.filter(({ to, what }) => to !== undefined && !what.startsWith('__'));
+    return copying.find(({ what }) => what.startsWith(watchedTopic)) ?? copying[0];
+  },
+  async isUnfinished(t, { from, what }, survivor) {
+    const bytes = Number(await t.sh(survivor, `cat /var/lib/kafka/data/log/${what}/*.log | wc -c`));
+    return survivor === from ? bytes > 0 : bytes < partitionBytes.get(what);
   },
   async hasLanded(t, { from, what }) {
     const { replicas } = (await partitionsOf(t)).find(({ topic, partitionId }) => `${topic}-${partitionId}` === what);

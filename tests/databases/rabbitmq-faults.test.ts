@@ -10,6 +10,8 @@ const MESSAGES = 200;
 /** Of each type, before each scale-down. Perdure changes 20 replicas in a step, so the move takes several. */
 const QUEUES = 20;
 const SIZE_ARGUMENTS = { quorum: 'x-quorum-initial-group-size', stream: 'x-initial-cluster-size' };
+const REPLICA_NODES =
+  'lists:usort(lists:append([maps:get(nodes, amqqueue:get_type_state(Q)) || Q <- rabbit_amqqueue:list()])).';
 const declared: string[] = [];
 
 const podOf = (node: string): string => /@([^.]+)/.exec(node)[1];
@@ -57,6 +59,8 @@ describeFaults({
     const doubled = (await queues(t)).find(({ members }) => members.length > 1);
     return doubled && { from: LAST, to: doubled.members.map(podOf).find((pod) => pod !== LAST), what: doubled.name };
   },
+  isUnfinished: async (t, _, survivor) =>
+    (await t.sh(survivor, 'rabbitmqctl eval', REPLICA_NODES)).includes(`@${LAST}.`),
   async hasNoticed(t, victim, witness) {
     const connected = await t.sh(witness, "rabbitmqctl eval 'nodes().'");
     return !connected.includes(`rabbit@${victim}.`);

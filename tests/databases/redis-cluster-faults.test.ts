@@ -1,7 +1,9 @@
 import { join } from 'node:path';
 import { expect } from 'vitest';
+import { fromConda } from '../rig/images/releases.ts';
 import { startClient } from '../rig/install.ts';
-import { describeFaults, type Move } from '../rig/trials/fault-trial.ts';
+import { describeFaults, type FaultTrial, type Move } from '../rig/trials/fault-trial.ts';
+import { imageOf } from '../rig/trials/trial.ts';
 import type { TrialSet } from '../rig/trials/trial-set.ts';
 import { retry, until } from '../rig/waiting.ts';
 
@@ -57,6 +59,19 @@ async function moving(t: TrialSet, last: Move | undefined): Promise<Move | undef
   return arrow === '>' ? { from: podIn(own), to: other, what } : { from: other, to: podIn(own), what };
 }
 
+/** The source keeps its copy until the batch is safe, and the target has an open slot for most of a batch. */
+const isUnfinished = async (t: TrialSet, _: Move, survivor: string): Promise<boolean> =>
+  /perdure-moving-keys|myself.*\[/.test(await t.sh(survivor, 'ls /data; redis-cli CLUSTER NODES'));
+
+/** Answers the hold as a person would who prefers a revived key to a lost one. */
+async function putBackDoubtfulKeys(t: TrialSet) {
+  const { action, scaleUp } = await t.status();
+  const { reason, params } = (action ?? scaleUp?.action)?.progress ?? {};
+  if (reason !== 'MovedKeysInDoubt') return;
+  await t.exec(params.member, ['sh', '-c', `[ ! -e ${params.path}/put-back ] && touch ${params.path}/put-back`]);
+  console.log(`held for ${params.absent} absent keys`);
+}
+
 async function expectData(t: TrialSet) {
   for (const pod of await names(t)) expect(await cli(t, pod, 'CLUSTER', 'INFO')).toContain('cluster_state:ok');
   expect(await onMasters(t, COUNT)).toBe(2 * GROUPS * KEYS);
@@ -66,7 +81,6 @@ const EVICT_FIRST_KEYS = `until [ "$(redis-cli DBSIZE)" -gt 100 ]; do sleep 0.05
 redis-cli CONFIG SET maxmemory-policy allkeys-random maxmemory $(redis-cli INFO memory | sed -n 's/^used_memory:\\([0-9]*\\).*/\\1/p')`;
 
 async function stopsAtShortfall(t: TrialSet) {
-  await t.kube.ok(['delete', 'pod', 'deleter', '--grace-period=1']);
   await t.scale(8);
   await Promise.all(ADDED.map((pod) => retry(`${pod} evicts`, () => t.exec(pod, ['sh', '-c', EVICT_FIRST_KEYS]))));
   const { params } = await until('the move stops', async () => {
@@ -80,7 +94,24 @@ async function stopsAtShortfall(t: TrialSet) {
   await expectData(t);
 }
 
-describeFaults({
+async function prepare(t: TrialSet) {
+  const addresses = (await t.pods()).map(({ status }) => `${status.podIP}:6379`);
+  await cli(t, 'db-0', '--cluster', 'create', ...addresses, '--cluster-replicas', '1', '--cluster-yes');
+  await t.settled();
+  await onMasters(t, FILL);
+  await onMasters(t, FILL_DOOMED);
+  await t.settled();
+  for (const pod of await names(t))
+    await retry(`${pod} saves`, async () => expect(await cli(t, pod, 'SAVE')).toMatch(/^OK/));
+}
+
+async function startDeleting(t: TrialSet) {
+  const { image, env } = (await t.pod('db-0')).spec.containers[0];
+  const containers = [{ name: 'deleter', image, env, command: ['sh', '-c', DELETE] }];
+  await startClient(t.kube, { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'deleter' }, spec: { containers } });
+}
+
+const trial: FaultTrial = {
   profile: 'redis-cluster',
   name: 'db',
   manifests: [join(import.meta.dirname, 'faults/redis-cluster.yaml')],
@@ -88,19 +119,36 @@ describeFaults({
   sizes: [6, 8],
   members: 8,
   directions: ['up', 'down'],
-  async prepare(t) {
-    const pods = await t.pods();
-    const addresses = pods.map(({ status }) => `${status.podIP}:6379`);
-    await cli(t, 'db-0', '--cluster', 'create', ...addresses, '--cluster-replicas', '1', '--cluster-yes');
-    await t.settled();
-    await onMasters(t, FILL);
-    await onMasters(t, FILL_DOOMED);
-    const { image, env } = pods[0].spec.containers[0];
-    const containers = [{ name: 'deleter', image, env, command: ['sh', '-c', DELETE] }];
-    await startClient(t.kube, { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'deleter' }, spec: { containers } });
-  },
+  prepare,
   moving,
+  isUnfinished,
   hasNoticed: async (t, _, witness) => /\bfail\b(?!\?)/.test(await cli(t, witness, 'CLUSTER', 'NODES')),
   expectData,
+};
+
+describeFaults({ ...trial, variant: 'append-only' });
+
+describeFaults({
+  ...trial,
+  variant: 'snapshots',
+  adapt({ kind, spec }) {
+    if (kind !== 'StatefulSet') return;
+    const { command } = spec.template.spec.containers[0];
+    command[2] = command[2].replace('--appendonly yes', '--appendonly no --save 3600 1');
+  },
+});
+
+describeFaults({
+  ...trial,
+  variant: 'Valkey, while clients delete',
+  images: [imageOf('valkey/valkey:9.1.0', fromConda('valkey-server=9.1.0', 'valkey-server'))],
+  adapt({ kind, spec }) {
+    if (kind !== 'StatefulSet') return;
+    const [container] = spec.template.spec.containers;
+    container.image = 'valkey/valkey:9.1.0';
+    container.command[2] = container.command[2].replaceAll(/redis-(server|check)/g, 'valkey-$1');
+  },
+  prepare: (t) => prepare(t).then(() => startDeleting(t)),
+  moving: (t, last) => putBackDoubtfulKeys(t).then(() => moving(t, last)),
   extra: { 'stops when a batch has lost keys, and puts them back on request': stopsAtShortfall },
 });

@@ -1,5 +1,7 @@
 import { expect, it } from 'vitest';
-import { adoptContainers } from './adopt.ts';
+import { adoptContainers, reinitialize } from './adopt.ts';
+import { newRecord } from './container-record.ts';
+import { planPod } from './plan.ts';
 
 // A runtime knows a start that is still under way by its attempt: with another number it would run a second copy.
 it.each([
@@ -24,4 +26,25 @@ it('does not try again a container that may not restart and could not be started
     [],
   );
   expect(record.state).toMatchObject({ phase: 'exited', ...terminated });
+});
+
+it.for([
+  ['Always', 137, 'setup'],
+  ['OnFailure', 137, 'setup'],
+  ['OnFailure', 0, undefined],
+  ['Never', 137, undefined],
+] as const)('after a reboot with restartPolicy %s and exit code %i, first starts %s', ([
+  restartPolicy,
+  code,
+  first,
+]) => {
+  const exited = (name: string, role, exitCode: number) => ({
+    ...newRecord({ name }, role, 0),
+    begun: true,
+    state: { phase: 'exited', exitCode, finishedAt: 0 },
+  });
+  const init = [exited('setup', 'init', 0)];
+  const apps = [exited('main', 'app', code)];
+  reinitialize({ pod: { metadata: {}, spec: { restartPolicy } }, init, apps, records: [...init, ...apps] });
+  expect(planPod({ init, apps, ephemeral: [], restartPolicy, now: 1 }).start?.name).toBe(first);
 });

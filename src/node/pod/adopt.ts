@@ -1,7 +1,15 @@
+import { isFinished } from '../../api/shared/pod-state.ts';
 import { deepEqual } from '../../base/json.ts';
 import { parseTime } from '../../base/time.ts';
 import type { ContainerState } from '../runtimes/runtime.ts';
-import { type ContainerRecord, type ContainerTemplate, endedInstance, terminatedOf } from './container-record.ts';
+import {
+  type ContainerRecord,
+  type ContainerTemplate,
+  endedInstance,
+  isRunning,
+  terminatedOf,
+  wantsRestart,
+} from './container-record.ts';
 import type { PodHost } from './host.ts';
 import type { PodState } from './pod-state.ts';
 import { watchContainer } from './watch-container.ts';
@@ -35,6 +43,20 @@ export function adoptContainers(host: PodHost, worker: PodState, states: readonl
   // If the previous agent exited while restarting containers after a power loss, the runtime knows only some of the
   // pod's containers. Rebuild the records of the others from the pod status.
   recallContainers(host, worker);
+}
+
+/** A pod that has lost its sandbox, as in a reboot, runs its init containers again before any other restarts. */
+export function reinitialize({ pod, init, apps, records }: PodState): void {
+  const { restartPolicy = 'Always' } = pod.spec;
+  const restarts = (record: ContainerRecord): boolean =>
+    record.state === null || wantsRestart(record, restartPolicy, record.state.exitCode ?? 255);
+  const isOver = isFinished(pod) || pod.metadata.deletionTimestamp !== undefined || restartPolicy === 'Never';
+  if (isOver || records.some(isRunning) || !apps.some(restarts)) return;
+  for (const record of init.filter(({ role, state }) => role === 'init' && state?.exitCode === 0)) {
+    record.last = terminatedOf(record);
+    record.state = null;
+  }
+  for (const record of apps) record.begun = false;
 }
 
 /** The status that container engines report for a container that died with the host. */

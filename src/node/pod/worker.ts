@@ -2,7 +2,7 @@ import { parseTime } from '../../base/time.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import type { ContainerState, Sandbox } from '../runtimes/runtime.ts';
 import { podStatus } from '../status/pod-status.ts';
-import { adoptContainers, recallContainers } from './adopt.ts';
+import { adoptContainers, recallContainers, reinitialize } from './adopt.ts';
 import { Alarm } from './alarm.ts';
 import { carryOut } from './carry-out.ts';
 import { type ContainerRecord, isRunning } from './container-record.ts';
@@ -143,6 +143,7 @@ export class PodWorker implements PodState {
   adopt(sandbox: Sandbox | null, states: readonly ContainerState[]): void {
     this.#preparation.adopt(sandbox);
     adoptContainers(this.#host, this, states);
+    if (sandbox === null) reinitialize(this);
   }
 
   /** Restores container history from the pod status, for a pod that the runtime may have lost in a power failure. */

@@ -26,18 +26,18 @@ function manifestsOf(image: string) {
   return [service, config, set];
 }
 
-function imageFor(version: string) {
+export function cassandraImage(version: string, options = '') {
   const entrypoint = cassandraRelease(version);
   // Cassandra 4 does not run on Java 17.
   const programs = version.startsWith('4.') ? [entrypoint, fromConda('openjdk=11', 'java')] : [entrypoint];
   if (programs.includes(null)) return null;
-  const env = { JVM_EXTRA_OPTS: `${LEAN_JVM.JVM_EXTRA_OPTS} ${QUICK_START}` };
+  const env = { JVM_EXTRA_OPTS: `${LEAN_JVM.JVM_EXTRA_OPTS} ${QUICK_START} ${options}` };
   return imageOf(`cassandra:${version}`, entrypoint, { env, path: programs.map((each) => dirname(each)) });
 }
 
 export const cassandraBackupTrial = (version: string): BackupTrial => ({
   ...{ profile: 'cassandra', folder: 'cassandra/backup', version, evidence: 'bytes' },
-  image: imageFor(version),
+  image: cassandraImage(version),
   manifests: () => manifestsOf(`cassandra:${version}`),
   client: { adapter: adapterOf('cassandra-values'), packages: ['cassandra-driver@4.8.0'] },
   litter: (source) => source.sh('nodetool snapshot -t perdure-temporary-killed shop'),

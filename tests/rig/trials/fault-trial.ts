@@ -3,7 +3,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { connectFaults } from '../../../src/cluster/faults/remote.ts';
 import { type Cluster, kubectl } from '../cluster.ts';
-import { eventually, until } from '../waiting.ts';
+import { eventually, retry, until } from '../waiting.ts';
 import { startTrial, type Trial } from './trial.ts';
 import { PATIENCE_MS, type TrialSet } from './trial-set.ts';
 
@@ -20,6 +20,8 @@ export interface Move {
 }
 
 export interface FaultTrial extends Pick<Trial, 'profile' | 'name' | 'set' | 'manifests' | 'images' | 'adapt'> {
+  /** Tells several trials of one profile apart. */
+  readonly variant?: string;
   /** The replicas before and after a scale-up. */
   readonly sizes: readonly [number, number];
   /** The members of all StatefulSets after a scale-up. Each gets a node of its own. */
@@ -32,7 +34,15 @@ export interface FaultTrial extends Pick<Trial, 'profile' | 'name' | 'set' | 'ma
   before?(t: TrialSet, direction: Direction): Promise<unknown>;
   /** A move in progress, by the database's own client. `last` is the one that the previous fault has hit. */
   moving(t: TrialSet, last: Move | undefined): Promise<Move | undefined>;
-  /** Whether a source has just dropped its data. The target then loses power at once. */
+  /** Whether the move has yet to end, as `survivor` sees it during a fault of the other end. Only such a fault counts. */
+  isUnfinished(t: TrialSet, move: Move, survivor: string): Promise<boolean>;
+  /** For a database that moves data by itself: whether it has finished. */
+  isAtRest?(t: TrialSet): Promise<boolean>;
+  /** Runs after each fault, for example to write more data. */
+  after?(t: TrialSet): Promise<unknown>;
+  /** Lifts the throttle after the last fault. */
+  hurry?(t: TrialSet): Promise<unknown>;
+  /** Whether a source has just dropped its data. All members then lose power at once. */
   hasLanded?(t: TrialSet, move: Move): Promise<boolean>;
   /** Whether `witness` has noticed that `victim` is gone. */
   hasNoticed(t: TrialSet, victim: string, witness: string): Promise<boolean>;
@@ -76,18 +86,43 @@ function hasRestarted(before, now): boolean {
   return isNew && state.running !== undefined;
 }
 
-async function inject(t: TrialSet, trial: FaultTrial, move: Move, { kind, end, isShort }: Fault): Promise<void> {
+const awaitRestart = (t: TrialSet, before): Promise<unknown> =>
+  until(`${before.metadata.name} runs again`, async () => hasRestarted(before, await t.pod(before.metadata.name)));
+
+interface Outcome {
+  readonly wasDuringMove: boolean;
+  readonly endedAt: number;
+}
+
+async function inject(t: TrialSet, trial: FaultTrial, move: Move, { kind, end, isShort }: Fault): Promise<Outcome> {
   const faults = connectFaults(t.cluster.dataDir);
   const victim = move[end];
+  const survivor = end === 'to' ? move.from : move.to;
   const before = await t.pod(victim);
   const { nodeName } = before.spec;
   const target = kind === 'power-off' ? { nodes: [nodeName] } : { pods: [`${t.kube.namespace}/${victim}`] };
   const fault = await faults.inject({ kind, target });
   expect(fault).toMatchObject({ status: 'injected' });
+  const wasDuringMove = await retry(`${survivor} answers`, () => trial.isUnfinished(t, move, survivor));
   const witness = (await t.pods()).find(({ metadata }) => metadata.name !== victim).metadata.name;
   if (!isShort) await until(`${victim} is missed`, () => trial.hasNoticed(t, victim, witness));
   await faults.heal(fault.id);
-  if (kind === 'power-off') await until(`${victim} runs again`, async () => hasRestarted(before, await t.pod(victim)));
+  const endedAt = Date.now();
+  if (kind === 'power-off') await awaitRestart(t, before);
+  return { wasDuringMove, endedAt };
+}
+
+/** Cuts the power of all members. One that is leaving may be deleted instead of restarted. */
+async function blackOut(t: TrialSet, staying: string): Promise<void> {
+  const faults = connectFaults(t.cluster.dataDir);
+  const pods = await t.pods();
+  const fault = await faults.inject({ kind: 'power-off', target: { nodes: pods.map(({ spec }) => spec.nodeName) } });
+  expect(fault).toMatchObject({ status: 'injected' });
+  await faults.heal(fault.id);
+  await awaitRestart(
+    t,
+    pods.find(({ metadata }) => metadata.name === staying),
+  );
 }
 
 async function hasSettled(t: TrialSet): Promise<boolean> {
@@ -97,36 +132,55 @@ async function hasSettled(t: TrialSet): Promise<boolean> {
 }
 
 export function describeFaults(trial: FaultTrial): void {
-  const { profile, sizes, directions } = trial;
-  describe.skipIf(!kubectl || trial.images.includes(null))(`moving the data of ${profile}`, () => {
+  const { sizes, directions } = trial;
+  const title = [trial.profile, trial.variant ?? []].flat().join(', ');
+  describe.skipIf(!kubectl || trial.images.includes(null))(`moving the data of ${title}`, () => {
     let t: TrialSet;
     const injected = { up: 0, down: 0 };
+    /** For each fault, the seconds from its end until the move went on or was over. */
+    const healing: number[] = [];
     const isDue = (direction: Direction): boolean => directions.includes(direction) && injected[direction] < 2 * ROUNDS;
-    const log = (text: string): void => console.log(`${new Date().toISOString()} ${profile}: ${text}`);
+    const log = (text: string): void => console.log(`${new Date().toISOString()} ${title}: ${text}`);
 
     async function resize(direction: Direction): Promise<void> {
       await trial.before?.(t, direction);
       await t.scale(sizes[direction === 'up' ? 1 : 0]);
       let last: Move | undefined;
+      let healingSince: number | undefined;
       let awaitsLanding = trial.hasLanded !== undefined && directions.includes(direction);
+      // A member that is down or gone fails these queries.
       const next = async () => {
-        if (awaitsLanding && last && (await trial.hasLanded(t, last))) return 'landed';
-        const move = isDue(direction) ? await trial.moving(t, last) : undefined;
-        return move ?? ((await hasSettled(t)) && 'settled');
+        if (awaitsLanding && last && (await trial.hasLanded(t, last).catch(() => false))) return 'landed';
+        const isWatched = isDue(direction) || healingSince !== undefined;
+        const move = isWatched ? await trial.moving(t, last).catch(() => undefined) : undefined;
+        return move ?? ((await hasSettled(t)) && (await trial.isAtRest?.(t)) !== false && 'settled');
       };
       for (;;) {
         const event = await until(`the scale-${direction} goes on`, next, PATIENCE_MS);
+        if (healingSince !== undefined) {
+          healing.push(Math.round((Date.now() - healingSince) / 1000));
+          log(`healed after ${healing.at(-1)} s`);
+          healingSince = undefined;
+          await trial.after?.(t);
+        }
         if (event === 'settled') break;
         if (event === 'landed') {
           awaitsLanding = false;
-          await inject(t, trial, last, faultAt(0));
-          log(`${direction}: power-off of ${last.to}, which has just received ${last.what}`);
+          await blackOut(t, last.to);
+          log(`${direction}: power-off of all members, after ${last.to} has received ${last.what}`);
+          healingSince = Date.now();
           continue;
         }
         last = event;
-        const fault = faultAt(injected[direction]++);
-        await inject(t, trial, last, fault);
-        log(`${direction} ${injected[direction]}: ${fault.kind} of ${last[fault.end]} in ${JSON.stringify(last)}`);
+        if (!isDue(direction)) {
+          await trial.hurry?.(t);
+          continue;
+        }
+        const fault = faultAt(injected[direction]);
+        const { wasDuringMove, endedAt } = await inject(t, trial, last, fault);
+        const number = wasDuringMove ? ++injected[direction] : '(too late to count)';
+        log(`${direction} ${number}: ${fault.kind} of ${last[fault.end]} in ${JSON.stringify(last)}`);
+        healingSince = endedAt;
       }
       await t.settled();
       await eventually(() => trial.expectData(t));
@@ -147,7 +201,10 @@ export function describeFaults(trial: FaultTrial): void {
     it('loses nothing in power cuts and partitions, and goes on by itself', {
       timeout: (ROUNDS + 1) * PATIENCE_MS,
     }, async ({ onTestFailed }) => {
-      onTestFailed(async () => log(JSON.stringify(await t.status(), null, 1)));
+      onTestFailed(async () => {
+        log(JSON.stringify(await t.status(), null, 1));
+        log((await t.kube.try(['logs', `--selector=${MEMBERS}`, '--prefix', '--tail=40'])).stdout);
+      });
       await until('all members are Ready', async () => (await t.changing()).length === 0, PATIENCE_MS);
       await trial.prepare(t);
       await t.settled();
@@ -156,7 +213,8 @@ export function describeFaults(trial: FaultTrial): void {
         await resize('up');
         await resize('down');
       }
+      log(`the longest time to heal was ${Math.max(...healing)} s`);
     });
-    for (const [title, run] of Object.entries(trial.extra ?? {})) it(title, { timeout: PATIENCE_MS }, () => run(t));
+    for (const [name, run] of Object.entries(trial.extra ?? {})) it(name, { timeout: PATIENCE_MS }, () => run(t));
   });
 }

@@ -1,7 +1,8 @@
 import type { Reason } from '../../base/reason.ts';
 import type { Action, Session, Step, Task } from '../driver.ts';
 import { parseActivity } from './answers.ts';
-import { begin, nodetool, sstableVersions, stopServer, survey } from './client.ts';
+import { begin, nodetool, sstableVersions, survey } from './client.ts';
+import { hasStoredProgress, restartAfresh } from './progress.ts';
 import { CASSANDRA_REASONS as WHY } from './reasons.ts';
 import { entryOf, whyIrreplaceable, whyItOwnsTokens, whyOthersNeed } from './verdicts.ts';
 
@@ -38,6 +39,10 @@ export const drain: Action = async (session, task) => {
   const why = whyOthersNeed(member, cluster) ?? (mode === 'NORMAL' ? whyIrreplaceable(member, cluster) : null);
   if (why !== null) return blocked(why);
   if (task.state !== REQUESTED) return { ...progress, state: REQUESTED };
+  if (mode === 'NORMAL' && (await hasStoredProgress(session, peer, 'decommission'))) {
+    await restartAfresh(session, peer, 'decommission');
+    return { done: false, why: WHY.CassandraStreamingAgain({ member: task.member }) };
+  }
   await begin(session, peer, 'decommission').catch((error: Error) => {
     if (!/still decommissioning/.test(error.message)) throw error;
   });
@@ -64,7 +69,7 @@ export const cancelDrain: Action = async (session, task) => {
   // neither in the ring nor decommissioned.
   const { mode, unsent } = parseActivity(await nodetool(session, peer, 'netstats'));
   if (mode === 'LEAVING' && unsent === 0) return waiting;
-  await stopServer(session, peer);
+  await restartAfresh(session, peer, 'decommission');
   return waiting;
 };
 

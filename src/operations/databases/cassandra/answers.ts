@@ -102,6 +102,8 @@ interface Activity {
   readonly mode: string;
   /** The number of bytes that the node has yet to stream, or null if the node is not streaming data out. */
   readonly unsent: number | null;
+  /** Whether the streams of a bootstrap are running. */
+  readonly isReceiving: boolean;
 }
 
 export function parseActivity(text: string): Activity {
@@ -111,5 +113,5 @@ export function parseActivity(text: string): Activity {
     ...text.matchAll(/Sending \d+ files, (\d+) bytes total\. Already sent \d+ files[^,]*, (\d+) bytes/g),
   ];
   const unsent = streams.reduce((sum, [, total, sent]) => sum + Number(total) - Number(sent), 0);
-  return { mode, unsent: streams.length === 0 ? null : unsent };
+  return { mode, unsent: streams.length === 0 ? null : unsent, isReceiving: /^Bootstrap /m.test(text) };
 }

@@ -118,22 +118,32 @@ describe("Cassandra's verdicts", () => {
 
 describe("Cassandra's actions", () => {
   /** A session on recorded answers. `changes` collects the other commands. */
-  function recorded(answers = {}, sstables = 'oa') {
+  function recorded(answers = {}, { sstables = 'oa', progress = '', version = '5.0.6' } = {}) {
     const changes = [];
     const replies = {
       status,
       netstats,
       compactionstats: '',
       describecluster: description.replace('=3', '=2'),
+      flush: '',
       ...answers,
     };
     const exec = async ({ name }, command) => {
-      if (command[2].includes('kill -TERM')) changes.push(`stop ${name}`);
-      if (command.length === 3) return command[2].includes('Data.db') ? sstables : 'listening=true\nfree=1000000';
+      if (command[4] === 'list') return progress;
+      if (command[4] === 'forget') return `${changes.push(`restart ${name} without ${command[5]}`)}`;
+      if (command[5] === 'sjk') return `StorageService\n${replies[command.at(-1)]}\n`;
+      const node = `listening=true\nfree=1000000\nversion=${version}`;
+      if (command.length === 3) return command[2].includes('Data.db') ? sstables : node;
       if (!(command[5] in replies)) changes.push(`${command[5]} ${name}`);
       return replies[command[5]] ?? '';
     };
-    const members = RING.map(({ rack, address }) => ({ name: rack, ready: true, pod: { status: { podIP: address } } }));
+    const containerStatuses = [{ state: { running: { startedAt: '1970-01-01T00:01:40Z' } } }];
+    const members = RING.map(({ rack, address }) => ({
+      name: rack,
+      ready: true,
+      container: {},
+      pod: { status: { podIP: address, containerStatuses } },
+    }));
     return { session: { members, exec, connection: {} } as unknown as Session, changes };
   }
   const task = { member: 'c', id: C.id };
@@ -148,14 +158,30 @@ describe("Cassandra's actions", () => {
     expect([idle.changes, streaming.changes]).toEqual([['decommission c'], []]);
   });
 
+  it('does not decommission a node that would skip the ranges of an earlier attempt', async () => {
+    const { session, changes } = recorded({}, { progress: '50' });
+    await drain(session, { ...task, state: 'requested' });
+    expect(changes).toEqual(['restart c without transferred_ranges_v2']);
+  });
+
+  const STORED = { progress: '200' };
+  const FOUR = { version: '4.1.10' };
   it.for([
-    ['Mode: JOINING_FAILED\n', ['bootstrap c']],
-    ['Mode: JOINING_FAILED\nBootstrap 0d3c1f50\n', []],
-    ['Mode: JOINING\n', []],
-  ])('resumes only a bootstrap that has failed: %j', async ([netstats, expected]) => {
-    const { session, changes } = recorded({ netstats, status: status.replace(`UN  ${C.address}`, `UJ  ${C.address}`) });
+    ['has failed', true, { netstats: 'Mode: JOINING_FAILED\n' }, {}],
+    ['has been resumed', false, { netstats: 'Mode: JOINING_FAILED\nBootstrap 0d3c1f50\n' }, {}],
+    ['is about to stream', false, {}, {}],
+    ['would skip ranges', true, { tablestats: 'Memtable cell count: 0\n' }, STORED],
+    ['has the records of an earlier run', true, {}, { progress: '50' }],
+    ['has succeeded before a restart', false, { status }, { progress: '50' }],
+    ['has just succeeded', false, { tablestats: 'Memtable cell count: 3\n' }, STORED],
+    ['has failed on Cassandra 4', true, { DaemonSetupCompleted: true, BootstrapMode: true }, FOUR],
+    ['is about to stream on Cassandra 4', false, { DaemonSetupCompleted: false, BootstrapMode: true }, FOUR],
+    ['has just succeeded on Cassandra 4', false, { DaemonSetupCompleted: true, BootstrapMode: false }, FOUR],
+  ] as const)('starts a bootstrap again that %s: %s', async ([, restarts, answers, node]) => {
+    const joining = { netstats: 'Mode: JOINING\n', status: status.replace(`UN  ${C.address}`, `UJ  ${C.address}`) };
+    const { session, changes } = recorded({ ...joining, ...answers }, node);
     await scaleUp.join(session, task);
-    expect(changes).toEqual(expected);
+    expect(changes).toEqual(restarts ? ['restart c without available_ranges_v2'] : []);
   });
 
   it('never forces a decommission below the replication factor', async () => {
@@ -168,7 +194,7 @@ describe("Cassandra's actions", () => {
     const [idle, streaming] = [recorded(), recorded(leaving)];
     expect((await cancelDrain(idle.session, { ...task, state: 'requested' })).done).toBe(true);
     await cancelDrain(streaming.session, { ...task, state: 'requested' });
-    expect([idle.changes, streaming.changes]).toEqual([[], ['stop c']]);
+    expect([idle.changes, streaming.changes]).toEqual([[], ['restart c without transferred_ranges_v2']]);
   });
 
   it('does not pretend to undo a decommission that is complete', async () => {
@@ -181,7 +207,7 @@ describe("Cassandra's actions", () => {
   });
 
   it('upgrades SSTables on one node at a time, and only if it has old ones', async () => {
-    const [current, old] = [recorded(), recorded({}, 'oa\nnb')];
+    const [current, old] = [recorded(), recorded({}, { sstables: 'oa\nnb' })];
     expect((await afterRollout(current.session, { member: '' })).done).toBe(true);
     expect((await afterRollout(old.session, { member: '', state: 'a' })).state).toBe('b');
     expect([current.changes, old.changes]).toEqual([[], ['upgradesstables b']]);

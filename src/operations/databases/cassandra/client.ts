@@ -31,13 +31,6 @@ export async function nodetool(session: Session, peer: Peer, ...words: readonly 
 export const begin = async (session: Session, peer: Peer, ...words: readonly string[]): Promise<boolean> =>
   (await run(session, peer, session.connection.timeoutSeconds ?? BEGIN_SECONDS, words)).trim() !== 'running';
 
-/**
- * Starts an orderly shutdown. `nodetool stopdaemon` is unsuitable, because it reports success even when it fails to
- * load the configuration.
- */
-export const stopServer = (session: Session, peer: Peer): Promise<string> =>
-  session.exec(peer, shell([JAVA, server, 'kill -TERM "$(basename "$server")"']));
-
 /** Returns the format versions of a member's SSTables, starting with the current version. */
 export const sstableVersions = async (session: Session, peer: Peer): Promise<readonly string[]> => [
   ...new Set((await session.exec(peer, shell([JAVA, server, sstables]))).match(/\w+/g)),

@@ -27,6 +27,8 @@ export const CASSANDRA_REASONS = reasons({
   CassandraDecommissioning: (p: { unsent: number | null }) =>
     `decommissioning${p.unsent === null ? '' : `, ${mebibytes(p.unsent)} still to stream`}`,
   CassandraAbortingDecommission: (p: { member: string }) => `waiting for ${p.member} to restart and keep its tokens`,
+  CassandraStreamingAgain: (p: { member: string }) =>
+    `restarting ${p.member} to stream all its ranges again, because an earlier attempt did not finish`,
   CassandraAlreadyLeft: (p: { member: string }) =>
     `${p.member} has already left the ring, and its volume cannot rejoin; delete its claim and its pod, and it joins as a new node, or set scaleUp.join`,
   CassandraCleaningUp: (p: { member: string }) => `dropping the ranges that ${p.member} no longer owns`,

@@ -11,8 +11,15 @@ import {
 } from '../scale-up-driver.ts';
 import { subjectOf } from './actions.ts';
 import { begin, nodetool } from './client.ts';
+import {
+  bootstrapStatistics,
+  forgetAndRestart,
+  hasInheritedProgress,
+  hasStoredProgress,
+  restartAfresh,
+} from './progress.ts';
 import { CASSANDRA_REASONS as WHY } from './reasons.ts';
-import { entryOf, whyItOwnsTokens, whyOthersNeed, whyUnhealthy } from './verdicts.ts';
+import { entryOf, hasNotJoined, type Member, whyItOwnsTokens, whyOthersNeed, whyUnhealthy } from './verdicts.ts';
 
 const DONE: Step = { done: true };
 
@@ -25,16 +32,45 @@ const counts: ScaleUpDriver['counts'] = async (session, name) => {
   return why !== null;
 };
 
-/** A node whose streams have failed keeps running, and never tries again by itself. Its mode stays while it resumes. */
-async function resumeBootstrap(session: Session, peer: Peer): Promise<void> {
-  const isStreaming = /^Bootstrap /m.test(await nodetool(session, peer, 'netstats'));
-  if (!isStreaming) await begin(session, peer, 'bootstrap', 'resume');
+/** Cassandra 4 stays in the mode JOINING after a failure, but finishes its start. */
+async function hasGivenUp(session: Session, peer: Peer): Promise<boolean> {
+  const isSet = async (attribute: string): Promise<boolean> => {
+    const bean = ['-b', 'org.apache.cassandra.db:type=StorageService', '-f', attribute];
+    return /^true$/m.test(await nodetool(session, peer, 'sjk', 'mx', '-mg', ...bean));
+  };
+  // In this order, a bootstrap that succeeds between the two queries does not look like a failure.
+  return (await isSet('DaemonSetupCompleted')) && isSet('BootstrapMode');
+}
+
+/** Finds the records that the start has replayed. A bootstrap that has just succeeded has its last ones in the memtable. */
+async function hasReplayedProgress(session: Session, peer: Peer): Promise<boolean> {
+  if (!(await hasStoredProgress(session, peer, 'bootstrap'))) return false;
+  return /Memtable cell count: 0$/m.test(await bootstrapStatistics(session, peer));
+}
+
+/** A node whose streams have failed keeps running, and never tries again by itself. */
+async function mustBootstrapAgain(session: Session, peer: Peer, member: Member): Promise<boolean> {
+  if (member.isReceiving) return false;
+  if (member.mode !== 'JOINING') return member.mode === 'JOINING_FAILED';
+  if (await hasReplayedProgress(session, peer)) return true;
+  return member.version?.startsWith('4.') === true && hasGivenUp(session, peer);
 }
 
 const join: ScaleUpAction = async (session, task) => {
-  const { cluster, member } = await subjectOf(session, task);
-  if (member === undefined) return waitingFor(joining.NewMemberNotRunning({ member: task.member }));
-  if (member.mode === 'JOINING_FAILED') await resumeBootstrap(session, peerNamed(session, task.member)!);
+  const { cluster, member, peer } = await subjectOf(session, task);
+  const notRunning = waitingFor(joining.NewMemberNotRunning({ member: task.member }));
+  const restarting = waitingFor(WHY.CassandraStreamingAgain({ member: task.member }));
+  if (peer === undefined) return notRunning;
+  const isOutside = member?.mode !== 'NORMAL' && hasNotJoined(task.member, cluster);
+  if (isOutside && (await hasInheritedProgress(session, peer))) {
+    await forgetAndRestart(session, peer, 'bootstrap');
+    return restarting;
+  }
+  if (member === undefined) return notRunning;
+  if (await mustBootstrapAgain(session, peer, member)) {
+    await restartAfresh(session, peer, 'bootstrap');
+    return restarting;
+  }
   if (member.mode !== 'NORMAL') return waitingFor(WHY.CassandraStarting({ mode: member.mode }));
   const why = whyUnhealthy(member, cluster);
   return why === null ? DONE : waitingFor(why);
@@ -42,7 +78,7 @@ const join: ScaleUpAction = async (session, task) => {
 
 /** A seed, or a node with `auto_bootstrap: false`, takes its tokens without their data. It has recorded no ranges. */
 async function hasStreamed(session: Session, peer: Peer): Promise<boolean> {
-  const stats = await nodetool(session, peer, 'tablestats', 'system.available_ranges_v2');
+  const stats = await bootstrapStatistics(session, peer);
   return Number(/Number of partitions \(estimate\): (\d+)/.exec(stats)?.[1]) > 0;
 }
 

@@ -12,6 +12,7 @@ export interface Member extends Node {
   /** The node's operating mode. The mode is queried only if the node does not see itself as UN (Up and Normal). */
   readonly mode: string;
   readonly unsent?: number | null;
+  readonly isReceiving?: boolean;
 }
 
 export interface Cluster extends Description {
@@ -97,6 +98,14 @@ export function whyItOwnsTokens(member: Member | undefined, cluster: Cluster, id
   };
   const nodes = [...new Set(peers.flatMap(({ ring }) => ring.filter(isIts).map(({ address }) => address)))];
   return nodes.length === 0 ? null : WHY.CassandraOwnsTokens({ nodes });
+}
+
+/** Whether the other members account for every node that owns tokens, so that this one has not joined. */
+export function hasNotJoined(name: string, cluster: Cluster): boolean {
+  const members = cluster.members
+    .filter((each) => each.name !== name)
+    .map((each) => ({ ...each, ring: each.ring.filter(({ state }) => !state.endsWith('J')) }));
+  return whyItOwnsTokens(undefined, { ...cluster, members }) === null;
 }
 
 /** Returns a reason if the other nodes cannot take over a member's tokens with the same redundancy. */

@@ -1,22 +1,19 @@
 import type { Reason } from '../../base/reason.ts';
 import type { Action, Step, Task } from '../driver.ts';
-import { nameOf } from './answers.ts';
 import { Client, INPUT_FILE } from './client.ts';
 import {
   decodeLedger,
-  encodeLedger,
   isDoubled,
   isMoving,
+  isRecorded,
   type Move,
   movesAway,
-  movesOnlyReplica,
   planDrain,
   planReturn,
   reassignment,
-  recordedMove,
+  recording,
   reversed,
   whyNoSpace,
-  withMoves,
 } from './moves.ts';
 import { KAFKA_REASONS as WHY } from './reasons.ts';
 import { type Cluster, isCaughtUp, replicaOf, whyQuorumNeeds, whyUnknownStays } from './verdicts.ts';
@@ -55,10 +52,16 @@ export async function reassign(client: Client, mode: readonly string[], moves: r
   await client.run('reassign-partitions', [...mode, '--reassignment-json-file', INPUT_FILE], reassignment(moves));
 }
 
-/** Submits the next reassignment of each move. A doubled replica is dropped only once the other is in sync and on disk. */
+/**
+ * Submits the next reassignment of each move. A doubled replica is dropped only once the other is in sync and on disk,
+ * unless it has never been in sync itself.
+ */
 export async function execute(client: Client, moves: readonly Move[], options: readonly string[] = []): Promise<void> {
-  const ready = moves.filter((move) => !isDoubled(move) || move.partition.inSync.includes(move.to));
-  for (const id of new Set(ready.filter(isDoubled).map(({ to }) => to))) await client.flush(id);
+  const isReplaced = (move: Move): boolean => isDoubled(move) && move.partition.inSync.includes(move.to);
+  const isUnused = ({ partition: { adding, inSync }, from }: Move): boolean =>
+    adding.includes(from) && !inSync.includes(from);
+  const ready = moves.filter((move) => !isDoubled(move) || isReplaced(move) || isUnused(move));
+  for (const id of new Set(ready.filter(isReplaced).map(({ to }) => to))) await client.flush(id);
   await reassign(client, ['--execute', '--additional', ...options], ready);
 }
 
@@ -67,10 +70,10 @@ export async function execute(client: Client, moves: readonly Move[], options: r
  * brokers have space for all moves in `running` and `waiting`.
  */
 async function advance({ client }: Subject, waiting: readonly Move[], running: readonly Move[]): Promise<Step> {
-  const next = waiting.slice(0, Math.max(0, IN_FLIGHT - running.length));
+  const next = waiting.filter((move) => !isDoubled(move)).slice(0, Math.max(0, IN_FLIGHT - running.length));
   const why = next.length === 0 ? null : whyNoSpace([...running, ...waiting], await client.space());
   if (why !== null) return blocked(why);
-  await execute(client, next);
+  await execute(client, [...waiting.filter(isDoubled), ...next]);
   return moving(waiting.length + running.length);
 }
 
@@ -91,15 +94,13 @@ async function evacuate(subject: Subject, state: string | undefined): Promise<St
   const ledger = decodeLedger(state);
   const plan = planDrain(id, cluster.partitions, { targets, rackOf }, ledger);
   if ('blocked' in plan) return blocked(plan.blocked);
-  const recorded = encodeLedger(withMoves(ledger, plan.moves));
-  const isRecorded = plan.moves.length === 0 || recorded === state;
-  if (!isRecorded) return { ...moving(held), state: recorded };
-  // Without its record, a doubled replica could not be told from a partition that has two.
-  const isUntraceable = (move: Move): boolean =>
-    movesOnlyReplica(move) && recordedMove(id, move.partition, ledger) === undefined;
-  const untraceable = plan.moves.find(isUntraceable);
-  if (untraceable !== undefined) return blocked(WHY.KafkaOnlyReplica({ partition: nameOf(untraceable.partition) }));
-  const step = await advance(subject, plan.moves, movesAway(id, cluster.partitions, ledger));
+  // Without its record, a doubled replica could not be told from a higher replication factor. So only recorded moves
+  // start, and the record changes only once they have all ended.
+  const recorded = plan.moves.filter((move) => isRecorded(move, ledger));
+  const running = movesAway(id, cluster.partitions, ledger);
+  const needsRecord = plan.moves.length > 0 && recorded.length + running.length === 0;
+  if (needsRecord) return { ...moving(held), state: recording(plan.moves, ledger) };
+  const step = await advance(subject, recorded, running);
   return step.blocked ? step : moving(held);
 }
 

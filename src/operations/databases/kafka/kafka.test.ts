@@ -3,7 +3,7 @@ import type { Session } from '../driver.ts';
 import { afterLeave, cancelDrain, drain } from './actions.ts';
 import { parseBrokers, parseFormat, parseNode, parsePartitions, parseQuorum } from './answers.ts';
 import { Client } from './client.ts';
-import { decodeLedger, encodeLedger, planDrain, whyNoSpace } from './moves.ts';
+import { decodeLedger, encodeLedger, isRecorded, planDrain, recording, whyNoSpace } from './moves.ts';
 import { kafka } from './profile.ts';
 import { scaleUp } from './scale-up.ts';
 import features from './testing/features.txt?raw' with { type: 'text' };
@@ -149,6 +149,16 @@ describe('planning the drain of a broker', () => {
     expect(decodeLedger(text).size).toBeGreaterThan(3000);
     expect(encodeLedger(new Map([...decodeLedger(text), ...ledger]))).toBe(text);
   });
+
+  it('gets to record every move of a topic that is larger than the state', () => {
+    let { moves } = plan(Array.from({ length: 9000 }, (_, index) => partition([100, 0], [100, 0], { index })));
+    let ledger = decodeLedger();
+    for (const _ of [1, 2, 3]) {
+      ledger = decodeLedger(recording(moves, ledger));
+      moves = moves.filter((move) => !isRecorded(move, ledger));
+    }
+    expect(moves).toEqual([]);
+  });
 });
 
 describe("Kafka's driver", () => {
@@ -177,22 +187,26 @@ describe("Kafka's driver", () => {
   const task = { member: 'kafka-100', id: '100' };
   const orders = (index, replicas) => ({ topic: 'orders', partition: index, replicas });
 
+  const MOVED = topics.replace(/Replicas: 2,0,1,100.*/, 'Replicas: 2,0,1\tIsr: 2,0,1');
+
   it('stores its plan before it moves a partition', async () => {
-    const { session, changes } = recorded();
+    const { session, changes } = recorded({ '--describe': MOVED });
     const { state, remaining } = await drain(session, task);
-    expect([remaining, changes]).toEqual([3, []]);
+    expect([remaining, changes]).toEqual([2, []]);
     await drain(session, { ...task, state });
-    expect(changes).toEqual([['--execute', [orders(2, [1, 2, 0]), orders(3, [2, 1, 0])]]]);
+    expect(changes).toEqual([['--execute', [orders(2, [1, 2, 100, 0]), orders(3, [2, 100, 1, 0])]]]);
   });
 
   it('cancels what is in progress, then returns what has moved', async () => {
     const first = recorded();
     await cancelDrain(first.session, { ...task, state: '2 c4SikY:0' });
-    expect(first.changes).toEqual([['--execute', [orders(0, [100, 0, 1])]]]);
-    const moved = topics.replace(/Replicas: 2,0,1,100.*/, 'Replicas: 2,0,1\tIsr: 2,0,1');
-    const second = recorded({ '--describe': moved });
+    expect(first.changes).toEqual([
+      ['sync', 'kafka-100'],
+      ['--execute', [orders(0, [100, 0, 1])]],
+    ]);
+    const second = recorded({ '--describe': MOVED });
     await cancelDrain(second.session, { ...task, state: '2 c4SikY:0' });
-    expect(second.changes).toEqual([['--execute', [orders(0, [100, 0, 1])]]]);
+    expect(second.changes).toEqual([['--execute', [orders(0, [2, 100, 0, 1])]]]);
   });
 
   const onePartition = (replicas: string, inSync = replicas, more = '') => ({
@@ -206,7 +220,7 @@ describe("Kafka's driver", () => {
   it.for([
     ['a drain', inLedger(drain), inLedger(cancelDrain)],
     ['a rebalancing', inBatch(scaleUp.rebalance), inBatch(scaleUp.cancelRebalance)],
-  ])("drops a partition's only replica in %s once the new one is on disk", async ([, move, cancel]) => {
+  ])('drops a replica in %s once the new one is on disk', async ([, move, cancel]) => {
     const changesOf = async (action, answers) => {
       const { session, changes } = recorded(answers);
       await action(session);
@@ -218,6 +232,12 @@ describe("Kafka's driver", () => {
     expect(await changesOf(move, onePartition('100,2'))).toEqual([['sync', 'kafka-2'], assigning(2)]);
     for (const answers of [COPYING, onePartition('100,2')])
       expect(await changesOf(cancel, answers)).toEqual([['sync', 'kafka-100'], assigning(100)]);
+    expect(await changesOf(move, onePartition('100,1'))).toEqual([assigning(100, 2, 1)]);
+    expect(await changesOf(move, onePartition('100,2,1', '100,1'))).toEqual([]);
+    expect(await changesOf(move, onePartition('100,2,1'))).toEqual([['sync', 'kafka-2'], assigning(2, 1)]);
+    expect(await changesOf(cancel, onePartition('100,2,1'))).toEqual([['sync', 'kafka-100'], assigning(100, 1)]);
+    const withoutSource = onePartition('100,2,1', '1', '\tAdding Replicas: 2\tRemoving Replicas: ');
+    expect(await changesOf(cancel, withoutSource)).toEqual([assigning(100, 1)]);
   });
 
   it("syncs a new broker's volumes before it gets data", async () => {

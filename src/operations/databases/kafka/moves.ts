@@ -13,15 +13,14 @@ export interface Move {
 export const isMoving = ({ adding, removing }: Partition): boolean => adding.length + removing.length > 0;
 
 /**
- * Kafka deletes the old replica as soon as the new one has the records in its page cache. So a partition's only replica
- * moves in two reassignments: the first adds the new replica, and the second drops the old one once that is on disk.
+ * Kafka deletes the old replica as soon as the new one has the records in its page cache, and may elect the new one after
+ * a power cut has emptied it. So a replica moves in two reassignments: the first adds the new replica, and the second
+ * drops the old one once the new one is on disk.
+ *
+ * This is true if the first has begun or ended, and the second is still to come.
  */
-export const movesOnlyReplica = ({ partition: { replicas }, from }: Move): boolean =>
-  replicas.length === 1 && replicas[0] === from;
-
-/** Whether the first of those reassignments has begun or ended, and the second is still to come. */
 export const isDoubled = ({ partition: { replicas }, from, to }: Move): boolean =>
-  replicas.length === 2 && from !== to && replicas.includes(from) && replicas.includes(to);
+  from !== to && replicas.includes(from) && replicas.includes(to);
 
 /** Whether the move has a reassignment left, and none is running. */
 export function canStart(move: Move): boolean {
@@ -30,10 +29,11 @@ export function canStart(move: Move): boolean {
   return !isMoving(partition) && (isAtSource || isDoubled(move));
 }
 
+/** The two replicas of a move are neighbours, so that either one is left in the old one's place. */
 function replicasAfter(move: Move): readonly number[] {
   const { partition, from, to } = move;
-  if (movesOnlyReplica(move)) return [from, to];
-  return isDoubled(move) ? [to] : partition.replicas.map((id) => (id === from ? to : id));
+  if (isDoubled(move)) return partition.replicas.filter((id) => id !== from);
+  return partition.replicas.flatMap((id) => (id === from ? [from, to] : [id]));
 }
 
 /** The input of `kafka-reassign-partitions.sh`. */
@@ -54,6 +54,7 @@ const ID_LENGTH = 6;
 const keyOf = ({ topicId, index }: Partition): string => `${topicId.slice(0, ID_LENGTH)}:${index}`;
 
 const MAX_STATE = 4000;
+const PARTITIONS_PER_ENTRY = 1000;
 const DIGITS = '0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ';
 
 /**
@@ -61,19 +62,23 @@ const DIGITS = '0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ';
  * with Xq3fZb: partition 0 moves to broker 4, partition 1 does not move, and partition 2 moves to broker 5.
  *
  * The list of broker IDs comes first. Each topic then has one character per partition, which is an index into that
- * list, or a dot for no move. Topics that do not fit in `MAX_STATE` are left out, so an undo does not move them back.
+ * list, or a dot for no move. A large topic has several entries, which end in the index of their first partition.
+ * Entries that do not fit in `MAX_STATE` are left out.
  */
 export function encodeLedger(ledger: Ledger): string {
   const brokers = [...new Set(ledger.values())].toSorted((a, b) => a - b);
-  const topics = new Map<string, string[]>();
+  const entries = new Map<string, string[]>();
   for (const [key, broker] of ledger) {
     const [topic = '', index] = key.split(':');
-    if (!topics.has(topic)) topics.set(topic, []);
-    topics.get(topic)![Number(index)] = DIGITS[brokers.indexOf(broker)] ?? '.';
+    const place = Number(index) % PARTITIONS_PER_ENTRY;
+    const name = `${topic}:${Number(index) - place}`;
+    if (!entries.has(name)) entries.set(name, []);
+    entries.get(name)![place] = DIGITS[brokers.indexOf(broker)] ?? '.';
   }
   let text = brokers.join(',');
-  for (const [topic, digits] of topics) {
-    const entry = ` ${topic}:${Array.from(digits, (digit) => digit ?? '.').join('')}`;
+  for (const [name, digits] of entries) {
+    const [topic, first] = name.split(':');
+    const entry = ` ${topic}:${Array.from(digits, (digit) => digit ?? '.').join('')}${first === '0' ? '' : `:${first}`}`;
     if (text.length + entry.length <= MAX_STATE) text += entry;
   }
   return text;
@@ -84,18 +89,27 @@ export function decodeLedger(text = ''): Ledger {
   const brokers = list.split(',').map(Number);
   return new Map(
     entries.flatMap((entry) => {
-      const [topic, digits = ''] = entry.split(':');
+      const [topic, digits = '', first = 0] = entry.split(':');
       return [...digits].flatMap((digit, index): [string, number][] =>
-        digit === '.' ? [] : [[`${topic}:${index}`, brokers[DIGITS.indexOf(digit)]!]],
+        digit === '.' ? [] : [[`${topic}:${Number(first) + index}`, brokers[DIGITS.indexOf(digit)]!]],
       );
     }),
   );
 }
 
-export const withMoves = (ledger: Ledger, moves: readonly Move[]): Ledger =>
+const withMoves = (ledger: Ledger, moves: readonly Move[]): Ledger =>
   new Map([...ledger, ...moves.map(({ partition, to }) => [keyOf(partition), to] as const)]);
 
-export function recordedMove(from: number, partition: Partition, ledger: Ledger): Move | undefined {
+export const isRecorded = ({ partition, to }: Move, ledger: Ledger): boolean => ledger.get(keyOf(partition)) === to;
+
+/** Encodes the ledger with these moves. If it has room for none of them, the finished moves give way. */
+export function recording(moves: readonly Move[], ledger: Ledger): string {
+  const extended = encodeLedger(withMoves(ledger, moves));
+  const kept = decodeLedger(extended);
+  return moves.some((move) => isRecorded(move, kept)) ? extended : encodeLedger(withMoves(new Map(), moves));
+}
+
+function recordedMove(from: number, partition: Partition, ledger: Ledger): Move | undefined {
   const to = ledger.get(keyOf(partition));
   return to === undefined ? undefined : { partition, from, to };
 }
@@ -166,7 +180,7 @@ export function whyNoSpace(moves: readonly Move[], space: ReadonlyMap<number, Sp
   return null;
 }
 
-/** The reassignments in progress that take a replica off this broker, or double its only replica for that. */
+/** The reassignments in progress that take a replica off this broker, or double it for that. */
 export const movesAway = (
   from: number,
   partitions: readonly Partition[],
@@ -176,7 +190,7 @@ export const movesAway = (
     const [to] = partition.adding;
     if (to === undefined) return [];
     const move = { partition, from, to };
-    const isDoubling = isDoubled(move) && ledger.get(keyOf(partition)) === to;
+    const isDoubling = isDoubled(move) && isRecorded(move, ledger);
     return partition.removing.includes(from) || isDoubling ? [move] : [];
   });
 
@@ -186,7 +200,8 @@ export const movesAway = (
  */
 export function reversed(move: Move): Move {
   const { partition, from, to } = move;
-  const replicas = isDoubled(move) ? partition.replicas : partition.replicas.filter((id) => id !== from);
+  // A reassignment that also removes the original replica has already put that one last.
+  const replicas = partition.replicas.filter((id) => id !== from).flatMap((id) => (id === to ? [from, to] : [id]));
   return { partition: { ...partition, replicas }, from: to, to: from };
 }
 

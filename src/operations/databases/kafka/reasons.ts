@@ -47,8 +47,6 @@ export const KAFKA_REASONS = reasons({
     `no remaining broker can replace rack ${p.rack} for partition ${p.partition}; add a broker there, or reassign the partition yourself`,
   KafkaPartitionOffline: (p: { partition: string }) =>
     `partition ${p.partition} has no leader to copy from; start one of its replicas`,
-  KafkaOnlyReplica: (p: { partition: string }) =>
-    `partition ${p.partition} has one replica, and the broker has too many partitions to record its move; raise its replication factor, or reassign it yourself`,
   KafkaNoSpace: (p: { id: number; needed: number; free: number }) =>
     `broker ${p.id} needs ${mebibytes(p.needed)} for the moved partitions and has ${mebibytes(p.free)} free; expand its volume`,
   KafkaMovingPartitions: (p: { count: number }) => `${counted(p.count, 'partition')} still to reassign`,

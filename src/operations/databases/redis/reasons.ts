@@ -64,7 +64,10 @@ export const cluster = reasons({
   UsersUnknown: (p: { member: string; error: string }) =>
     `the ACL users of ${p.member} are unknown: ${p.error}. Grant +acl|users to the user that Perdure logs in as`,
   SavingMovedKeys: () => 'waiting until the moved keys are on the disks of their new master and its replicas',
-  PuttingKeysBack: () => 'one end of a move has restarted or failed over, so any keys that are missing are put back',
+  CheckingMovedKeys: () => 'one end of a move has restarted or failed over, so the keys of its batch are checked',
+  PuttingKeysBack: () => 'putting back the keys that are missing, as requested',
+  MovedKeysInDoubt: (p: { absent: number; member: string; path: string }) =>
+    `one end of a move has restarted or failed over, and ${p.absent} keys that it may have lost are absent. Clients have also deleted keys meanwhile, and any of those among them would return too. They have a copy on ${p.member}. ${aboutCopy(p.path)}`,
   MovedKeysMissing: (p: { missing: number; member: string; path: string }) =>
     `at least ${p.missing} keys are missing from the slots that moved last, and no client has deleted them. Check the target's log and evicted_keys. They have a copy on ${p.member}. ${aboutCopy(p.path)}`,
   ShardSplit: (p: { member: string }) => `${p.member} was failed over, and is handing its last slots to its successor`,

@@ -23,6 +23,7 @@ seed_provider:
   - class_name: org.apache.cassandra.locator.SimpleSeedProvider
     parameters:
       - seeds: "${CASSANDRA_SEEDS:-$address}"
+${MORE_SETTINGS:-}
 END
 [[ $home = *-4.* ]] || echo "storage_compatibility_mode: ${STORAGE_COMPATIBILITY_MODE:-CASSANDRA_4}" >>$conf/cassandra.yaml
 jars=("$home"/libs/*)

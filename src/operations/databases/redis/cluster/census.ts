@@ -4,6 +4,7 @@
 import type { Session } from '../../driver.ts';
 import { figuresIn, sumOf } from './batch.ts';
 import { statistics, weigh } from './client.ts';
+import { onMarkers } from './markers.ts';
 import { type Node, owns } from './nodes.ts';
 
 /** What can have removed keys from a server, counted since it started. */
@@ -16,15 +17,19 @@ export interface Removals {
 }
 
 export interface Census {
+  /** Is part of the markers' names. */
+  readonly batch: string;
   /** The number of keys, by slot. */
   readonly keys: Readonly<Record<number, number>>;
+  /** The slots that have their marker. */
+  readonly marked: readonly number[];
   readonly source: Removals;
   readonly target: Removals;
 }
 
 const DELETING = /del|unlink|pop|rem|trim|move|rename|expire|getex|store|sort|georadius|bitop|forget/;
-/** Subcommands administer the server, and RESTORE-ASKING is how a moved key arrives. */
-const ADMINISTRATIVE = /\||^restore-asking$/;
+/** Subcommands administer the server, and RESTORE is how a moved key arrives or is put back. */
+const ADMINISTRATIVE = /\||^restore/;
 
 /** Reads INFO stats and INFO commandstats. @throws Error if either is missing */
 export function removalsIn(text: string): Removals {
@@ -43,20 +48,27 @@ export function removalsIn(text: string): Removals {
   };
 }
 
-/** The least number of keys that have gone without a client's doing. Keys that the target has evicted count as lost. */
+const increase = (before: number, after: number): number => (after < before ? after : after - before);
+
+/** The least number of keys that have gone without a client's doing. */
 export function shortfall(before: Census, after: Census): number {
-  const increase = (end: 'source' | 'target', counter: keyof Removals): number => {
-    const wasReset = after[end][counter] < before[end][counter];
-    return after[end][counter] - (wasReset ? 0 : before[end][counter]);
-  };
-  const onBoth = (counter: keyof Removals): number => increase('source', counter) + increase('target', counter);
+  const on = (end: 'source' | 'target', counter: keyof Removals): number =>
+    increase(before[end][counter], after[end][counter]);
+  const onBoth = (counter: keyof Removals): number => on('source', counter) + on('target', counter);
   if (onBoth('flushes') > 0) return 0;
-  const decreases = Object.entries(before.keys)
-    .map(([slot, count]) => Math.max(0, count - (after.keys[Number(slot)] ?? 0)))
+  const decreaseOf = (slot: number): number => Math.max(0, before.keys[slot]! - (after.keys[slot] ?? 0));
+  const decreases = slotsOf(before)
+    .map(decreaseOf)
     .toSorted((a, b) => b - a);
-  const unexplained = sumOf(decreases.slice(onBoth('calls')));
-  return Math.max(0, unexplained - onBoth('expired') - increase('source', 'evicted'));
+  const unexplained = sumOf(decreases.slice(onBoth('calls'))) - onBoth('expired') - on('source', 'evicted');
+  // No number of deletions explains an eviction on the target, or a slot that has lost its marker.
+  const evicted = Math.min(on('target', 'evicted'), sumOf(decreases));
+  const unmarked = before.marked.filter((slot) => !after.marked.includes(slot));
+  const dropped = sumOf(unmarked.map((slot) => Math.max(0, decreaseOf(slot) - 1))) - on('source', 'evicted');
+  return Math.max(0, unexplained, evicted, dropped);
 }
+
+export const slotsOf = ({ keys }: Census): readonly number[] => Object.keys(keys).map(Number);
 
 /** Counts each slot on the master that serves it. */
 async function keysOf(session: Session, masters: readonly Node[], slots: readonly number[]): Promise<Census['keys']> {
@@ -70,18 +82,36 @@ async function keysOf(session: Session, masters: readonly Node[], slots: readonl
   return keys;
 }
 
-const removalsOf = async (session: Session, from: Node, to: Node): Promise<Omit<Census, 'keys'>> => ({
+const removalsOf = async (session: Session, from: Node, to: Node): Promise<Pick<Census, 'source' | 'target'>> => ({
   source: removalsIn(await statistics(session, from)),
   target: removalsIn(await statistics(session, to)),
 });
 
-/** The statistics are read first here, and last in `missingSince`, so that they cover every removal in between. */
+/**
+ * Marks the slots, and counts their keys. The statistics are read first here, and last in `missingSince`, so that they
+ * cover every removal in between.
+ */
 export async function takeCensus(session: Session, from: Node, to: Node, slots: readonly number[]): Promise<Census> {
   const removals = await removalsOf(session, from, to);
-  return { ...removals, keys: await keysOf(session, [from], slots) };
+  const batch = `${from.id.slice(0, 6)}-${from.offset}`;
+  const marked = await onMarkers(session, from, 'mark', batch, slots);
+  return { ...removals, batch, marked, keys: await keysOf(session, [from], slots) };
 }
 
 export async function missingSince(session: Session, before: Census, from: Node, to: Node): Promise<number> {
-  const keys = await keysOf(session, [from, to], Object.keys(before.keys).map(Number));
-  return shortfall(before, { ...(await removalsOf(session, from, to)), keys });
+  const keys = await keysOf(session, [from, to], slotsOf(before));
+  const marked = await onMarkers(session, to, 'markers', before.batch, slotsOf(before));
+  return shortfall(before, { ...before, ...(await removalsOf(session, from, to)), marked, keys });
+}
+
+/** What one end has removed since the census. A server that has restarted knows only what it has removed since then. */
+export async function removalsSince(session: Session, before: Removals, node: Node, runId: string): Promise<Removals> {
+  const now = removalsIn(await statistics(session, node));
+  if (node.runId !== runId) return now;
+  return {
+    calls: increase(before.calls, now.calls),
+    flushes: increase(before.flushes, now.flushes),
+    expired: increase(before.expired, now.expired),
+    evicted: increase(before.evicted, now.evicted),
+  };
 }

@@ -86,6 +86,7 @@ describe('the copy of the keys that are moving', () => {
     sourceRunId: 'source',
     ageSeconds: 5,
     missing: 0,
+    doubtful: 0,
     isWanted: false,
     path: '/data/perdure-moving-keys',
   };
@@ -93,19 +94,19 @@ describe('the copy of the keys that are moving', () => {
     nextToSettle(clusterOf(layout, 8, { 0: { movingKeys }, 3: { runId: 'first' }, ...changes }).nodes);
 
   it('is read from the survey', () => {
-    const text = `${MASTER}moving_keys:id3,id7 first source 5 0 no /data/perdure-moving-keys\n`;
+    const text = `${MASTER}moving_keys:id3,id7 first source 5 0 0 no /data/perdure-moving-keys\n`;
     expect(nodeOf(peer('db-0'), text).movingKeys).toEqual(movingKeys);
     expect(nextToSettle(clusterOf(FOUR).nodes)).toBeUndefined();
   });
 
   it('is not put back if the target has run all the time', () => {
     expect(next({})).toMatchObject({ kind: 'settle', shards: [{ name: 'db-3' }] });
-    expect(next({})).not.toHaveProperty('putBackBefore');
+    expect(next({})).not.toHaveProperty('recovery');
   });
 
-  it('is put back after a restart or failover of the target, up to the slot that was moving', () => {
-    expect(next({ 3: { runId: 'other' } })).toMatchObject({ kind: 'settle', putBackBefore: '1' });
-    expect(next({}, [4096, 4096, 4096, '>7', '>0', '>1', '>2', 4096])).toMatchObject({ putBackBefore: '1' });
+  it('is checked after a restart or failover of the target', () => {
+    expect(next({ 3: { runId: 'other' } })).toMatchObject({ kind: 'settle', why: { reason: 'CheckingMovedKeys' } });
+    expect(next({}, [4096, 4096, 4096, '>7', '>0', '>1', '>2', 4096])).toHaveProperty('recovery');
   });
 
   it('has an open slot finished from the shard that owns it, also after a failover', () => {
@@ -126,14 +127,14 @@ describe('the copy of the keys that are moving', () => {
     expect(repair).toMatchObject({ slots: [0], from: { name: 'db-0' }, to: { name: 'db-7' } });
   });
 
-  it('is put back after a restart of the source', () => {
-    expect(next({ 0: { movingKeys, runId: 'other' } })).toMatchObject({ putBackBefore: '1' });
+  it('is checked after a restart of the source', () => {
+    expect(next({ 0: { movingKeys, runId: 'other' } })).toHaveProperty('recovery.source.name', 'db-0');
   });
 
-  it('is put back whole once the source has given away its last slot', () => {
+  it('is checked whole once the source has given away its last slot', () => {
     const dissolved = ['>3', 4096, 4096, 8192, '>3', '>1', '>2', '>3'];
-    expect(next({}, dissolved)).not.toHaveProperty('putBackBefore');
-    expect(next({ 3: { runId: 'other' } }, dissolved)).toMatchObject({ putBackBefore: 'none' });
+    expect(next({}, dissolved)).not.toHaveProperty('recovery');
+    expect(next({ 3: { runId: 'other' } }, dissolved).recovery).toHaveProperty('source', undefined);
   });
 
   it('stops the move at a shortfall, until a person asks for the keys', () => {
@@ -142,7 +143,7 @@ describe('the copy of the keys that are moving', () => {
     expect(summary(next({ 0: { movingKeys: { ...short, isWanted: true } } }))).toBe('settle PuttingKeysBack');
   });
 
-  it('has the keys returned that a restarted source has loaded again', () => {
+  it('has stray keys returned to the owner of their slot', () => {
     const { repair } = next({ 0: { movingKeys, open: [12_288] } });
     expect(repair).toMatchObject({ state: 'stray', slots: [12_288], from: { name: 'db-0' }, to: { name: 'db-3' } });
     const ofEarlierBatch = next({ 0: { movingKeys, open: [0, 4096] } }).repair;

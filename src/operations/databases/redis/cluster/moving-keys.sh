@@ -3,9 +3,12 @@
 # memory, so the copy is the only durable one until the target has synced.
 #   keep "SHARD-IDS RUN-IDS" CENSUS SLOT...  writes the copy
 #   census                                   prints the CENSUS of the copy
-#   record-missing COUNT                     records that the batch has lost keys
+#   mark|markers|unmark NAME...              sets, reads or deletes the marker keys of markers.ts
+#   record missing|doubtful COUNT            records that the batch has lost keys, or may have
 #   move-rest SLOT ADDRESS COUNT [REPLACE]   moves the keys that are left in an open slot, COUNT at a time
-#   put-back SLOT                            creates each key of the slots before SLOT that its present master lacks
+#   drop-rest SLOT COUNT                     deletes them instead
+#   count-absent FIRST BEFORE                counts the keys of these slots that their present master lacks
+#   put-back FIRST BEFORE                    creates those keys
 #   persist                                  returns once this member's data is on its disk
 #   discard                                  deletes the copy
 fail() { echo "$1" >&2; exit 1; }
@@ -17,6 +20,9 @@ until_fact() { until [ "$(fact "$1")" = "$2" ]; do cli PING >/dev/null || exit; 
 entry="if (redis.call('memory', 'usage', KEYS[1]) or 0) > 104857600 then return redis.error_reply('ERR a key has more than 100 MiB') end \
 local value, left, now = redis.call('dump', KEYS[1]), redis.call('pttl', KEYS[1]), redis.call('time') \
 return value and {KEYS[1], string.format('%.0f', left < 0 and 0 or now[1] * 1000 + now[2] / 1000 + left), value}"
+is_absent="local deadline = tonumber(ARGV[1]) \
+return (deadline == 0 or deadline > redis.call('time')[1] * 1000 + 1000) and 1 - redis.call('exists', KEYS[1]) or 0"
+marker=perdure-moving: marker_seconds=7200
 
 keep() {
   keyspace=$(cli INFO keyspace) && script=$(cli SCRIPT LOAD "$entry") || return
@@ -24,7 +30,7 @@ keep() {
   for database in $(printf '%s\n' "$keyspace" | sed -n 's/^db\([0-9]*\):.*/\1/p'); do
     # With --no-raw, the client quotes a string in the way that it reads one, so any name or value is safe.
     { for slot; do printf 'ECHO "slot %s"\nCLUSTER GETKEYSINSLOT %s 2147483647\n' "$slot" "$slot"; done; echo 'ECHO end'; } |
-      cli -n "$database" --no-raw >"$copy.new/keys"
+      cli -n "$database" --no-raw | grep -v "^ *[0-9]*) \"$marker" >"$copy.new/keys"
     is_whole "$copy.new/keys" || return
     { sed -n "s/^\"slot /ECHO &/p; s/^ *[0-9]*) \(\".*\"\)\$/EVALSHA $script 1 \1/p" "$copy.new/keys"; echo 'ECHO end'; } |
       cli -n "$database" --no-raw >"$copy.new/db$database"
@@ -33,6 +39,7 @@ keep() {
   done
 }
 quoted() { printf '"%s"' "$(printf %s "$1" | od -An -v -tx1 | tr -d '\n' | sed 's/  */\\x/g; s/\\x$//')"; }
+names_in() { cli -n "$database" --no-raw CLUSTER GETKEYSINSLOT "$1" "$2" | sed -n 's/^ *[0-9]*)//p'; }
 # If both ends have a key, the value that clients see must win. That is this member's with REPLACE, or else the other's.
 move_rest() {
   keyspace=$(cli INFO keyspace) || fail 'the keys cannot be counted'
@@ -40,7 +47,12 @@ move_rest() {
   auth=${REDISCLI_AUTH:+AUTH${login:+2 $(quoted "$login")} $(quoted "$REDISCLI_AUTH")}
   for database in $(printf '%s\n' "$keyspace" | sed -n 's/^db\([0-9]*\):.*/\1/p'); do
     until [ "$(cli -n "$database" CLUSTER COUNTKEYSINSLOT "$1")" = 0 ]; do
-      names=$(cli -n "$database" --no-raw CLUSTER GETKEYSINSLOT "$1" "$3" | sed -n 's/^ *[0-9]*)//p')
+      names=$(names_in "$1" "$3")
+      # A marker that arrives after a failure proves nothing.
+      printf '%s\n' "$names" | grep "^ \"$marker" | while read -r name; do
+        printf 'ASKING\nSET %s late EX %s\n' "$name" $marker_seconds | cli -n "$database" | tail -n 1 | grep -qx OK ||
+          printf 'ASKING\nUNLINK %s\n' "$name" | cli -n "$database" >/dev/null
+      done
       said=$({
         printf 'MIGRATE %s %s "" %s 60000 %s %s KEYS' "$2" "$port" "$database" "${4:-}" "$auth"
         printf %s "$names" | tr -d '\n'
@@ -56,6 +68,21 @@ move_rest() {
     done
   done
 }
+# The keys expire, because a command that deletes them would be counted as a client's.
+drop_rest() {
+  keyspace=$(cli INFO keyspace) || fail 'the keys cannot be counted'
+  for database in $(printf '%s\n' "$keyspace" | sed -n 's/^db\([0-9]*\):.*/\1/p'); do
+    until [ "$(cli -n "$database" CLUSTER COUNTKEYSINSLOT "$1")" = 0 ]; do
+      names=$(names_in "$1" "$2")
+      for command in 'SET & "" PX 1' 'EXISTS &'; do
+        said=$(printf '%s\n' "$names" | sed "s/.*/ASKING\\n$command/" | cli -n "$database" --no-raw 2>&1) &&
+          ! printf '%s\n' "$said" | grep -m 1 '^(error)' >&2 || fail "the outdated keys of slot $1 could not be deleted"
+      done
+    done
+  done
+}
+# Prints the name, the deadline and the value of each key in the slots from $1 to before $2, on a line each.
+entries() { sed -n "/^\"slot $1\"/,/^\"slot $2\"/p" "$file" | grep '^[123]) '; }
 is_whole() { ! grep -m 1 '^(error)' "$1" >&2 && [ "$(tail -n 1 "$1")" = '"end"' ]; }
 
 [ -d "$directory" ] || fail 'the data directory is unknown'
@@ -68,14 +95,33 @@ case $1 in
     rm -rf "$copy.new"
     fail "no copy of the keys could be kept in $copy" ;;
   census) sed 's/^/census:/' "$copy/census" ;;
-  record-missing) echo "$2" >"$copy/missing" && flush ;;
+  # A master that is full refuses the markers. Its slots then count as doubtful after a failure.
+  mark)
+    shift
+    for name; do printf 'SET %s "slot %s" EX %s\nGET %s\n' "$name" "${name##*:}" $marker_seconds "$name"; done | cli --no-raw ;;
+  markers)
+    shift
+    said=$(printf 'GET %s\n' "$@" | cli -c --no-raw 2>&1)
+    [ "$(printf '%s\n' "$said" | grep -c -e '^"' -e '^(nil)')" = $# ] || fail 'the marker keys of the batch cannot be read'
+    printf '%s\n' "$said" ;;
+  unmark) shift; printf 'UNLINK %s\n' "$@" | cli -c >/dev/null ;;
+  record) echo "$3" >"$copy/$2" && flush ;;
   move-rest) shift; move_rest "$@" ;;
+  drop-rest) shift; drop_rest "$@" ;;
+  count-absent)
+    for file in "$copy"/db*; do
+      [ -e "$file" ] || continue
+      said=$(entries "$2" "$3" | sed -n "/^1) /{N;s/^1) /EVAL \"$is_absent\" 1 /;s/\\n2) / /p;}" |
+        cli -c -n "${file##*/db}" --no-raw | grep '^(integer)')
+      [ "$(printf %s "$said" | grep -c .)" = "$(entries "$2" "$3" | grep -c '^1) ')" ] || fail "the keys of $file cannot be looked up"
+      echo "absent:$(printf %s "$said" | grep -c 1)"
+    done ;;
   put-back)
     for file in "$copy"/db*; do
       [ -e "$file" ] || continue
-      found=$(sed "/^\"slot $2\"/q" "$file" | sed -n '/^1) /{N;N;s/^1) /RESTORE /;s/\n[23]) / /g;s/$/ ABSTTL/p;}' |
+      found=$(entries "$2" "$3" | sed -n '/^1) /{N;N;s/^1) /RESTORE /;s/\n[23]) / /g;s/$/ ABSTTL/p;}' |
         cli -c -n "${file##*/db}" --no-raw | grep -c -e '^OK' -e '^(error) BUSYKEY')
-      [ "$found" = "$(sed "/^\"slot $2\"/q" "$file" | grep -c '^1) ')" ] || fail "only $found keys of $file could be put back"
+      [ "$found" = "$(entries "$2" "$3" | grep -c '^1) ')" ] || fail "only $found keys of $file could be put back"
     done ;;
   persist)
     if [ "$(fact aof_enabled)" = 1 ]; then

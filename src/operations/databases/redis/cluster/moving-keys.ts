@@ -2,22 +2,23 @@
 
 import type { Session } from '../../driver.ts';
 import { cluster as why } from '../reasons.ts';
-import { firstSlots } from './batch.ts';
-import { type Census, missingSince, takeCensus } from './census.ts';
+import { sumOf } from './batch.ts';
+import { type Census, missingSince, type Removals, removalsSince, slotsOf, takeCensus } from './census.ts';
 import { movingKeys, survey } from './client.ts';
-import { type MovingKeys, masterOf, type Node } from './nodes.ts';
-import { type Move, shardOf } from './plan.ts';
+import { doubtfulSlots, onMarkers } from './markers.ts';
+import { type MovingKeys, masterOf, type Node, owns } from './nodes.ts';
+import { type Move, type Recovery, shardOf } from './plan.ts';
 import { repairBetween, reunion } from './repair.ts';
 import { whyMigrating, whyNotServed } from './verdicts.ts';
 
 type Settle = Extract<Move, { readonly kind: 'settle' }>;
 
-/** An older copy would bring back too many keys that clients have deleted since, so a person decides. */
+/** After so long, the database may have done without the keys of a copy, so a person decides. */
 const MAX_AGE_SECONDS = 3600;
 const MAX_REQUERIES = 10;
 
 function nextForCopy(holder: Node, copy: MovingKeys, nodes: readonly Node[]): Move {
-  const { targetId, replicaIds, runId, sourceRunId, ageSeconds, missing, isWanted, path } = copy;
+  const { targetId, replicaIds, runId, sourceRunId, ageSeconds, missing, doubtful, isWanted, path } = copy;
   const migrating = nodes.filter(({ masterId }) => masterId === null).map(whyMigrating);
   const open = migrating.find((each) => each !== undefined);
   const target = nodes.find(({ id }) => id === targetId);
@@ -36,16 +37,17 @@ function nextForCopy(holder: Node, copy: MovingKeys, nodes: readonly Node[]): Mo
     return { kind: 'fix', why: why.ShardSplit({ member: remnant.from.name }), repair: remnant };
   if (missing > 0 && !isWanted)
     return { kind: 'blocked', why: why.MovedKeysMissing({ missing, member: holder.name, path }) };
+  if (doubtful > 0 && !isWanted)
+    return { kind: 'blocked', why: why.MovedKeysInDoubt({ absent: doubtful, member: holder.name, path }) };
   const isTargetIntact = target !== undefined && target.runId === runId && target.masterId === null;
   const isSourceIntact = holder.runId === sourceRunId && (source === holder || isDissolved);
   if (isTargetIntact && isSourceIntact && !isWanted)
     return { kind: 'settle', holder, shards: [target], why: why.SavingMovedKeys({}) };
   if (ageSeconds > MAX_AGE_SECONDS && !isWanted)
     return { kind: 'blocked', why: why.MovedKeysOutdated({ member: holder.name, path }) };
-  // Slots move in ascending order, so only the source's first remaining slot can have lost keys.
-  const [, untouched = 'none'] = source === undefined ? [] : firstSlots(source, 2);
   const shards = nodes.filter(({ slots }) => slots > 0);
-  return { kind: 'settle', holder, shards, putBackBefore: `${untouched}`, why: why.PuttingKeysBack({}) };
+  const reason = isWanted ? why.PuttingKeysBack({}) : why.CheckingMovedKeys({});
+  return { kind: 'settle', holder, shards, recovery: { source, target }, why: reason };
 }
 
 /** What must happen to a kept copy before anything else moves. Undefined if there is none. */
@@ -58,16 +60,60 @@ export function nextToSettle(nodes: readonly Node[]): Move | undefined {
 export async function keepKeys(session: Session, from: Node, to: Node, slots: readonly number[]): Promise<void> {
   const shard = [to, ...to.view.filter(({ masterId }) => masterId === to.id)].map(({ id }) => id);
   const census = JSON.stringify(await takeCensus(session, from, to, slots));
-  await movingKeys(session, from, 'keep', `${shard.join()} ${to.runId} ${from.runId}`, census, ...slots.map(String));
+  await movingKeys(
+    session,
+    from,
+    'keep',
+    `${shard.join()} ${to.runId} ${from.runId}`,
+    census,
+    ...slots.toSorted((a, b) => a - b).map(String),
+  );
 }
 
 /** Counts the keys of a batch whose ends have both run all the time. A shortfall is recorded beside the copy. */
-async function isComplete(session: Session, holder: Node, target: Node): Promise<boolean> {
-  const printed = await movingKeys(session, holder, 'census');
-  const before: Census = JSON.parse(/^census:(.*)/m.exec(printed)?.[1] ?? '');
-  const missing = await missingSince(session, before, holder, target);
-  if (missing > 0) await movingKeys(session, holder, 'record-missing', `${missing}`);
+async function isComplete(session: Session, census: Census, holder: Node, target: Node): Promise<boolean> {
+  const missing = await missingSince(session, census, holder, target);
+  if (missing > 0) await movingKeys(session, holder, 'record', 'missing', `${missing}`);
   return missing === 0;
+}
+
+/** The statistics of a replica include its master's moves and expirations, so an end that is one now is unknown. */
+async function removalsAtEnds(
+  session: Session,
+  census: Census,
+  holder: Node,
+  target: Node | undefined,
+): Promise<readonly (Removals | undefined)[]> {
+  const { sourceRunId, runId } = holder.movingKeys!;
+  return Promise.all([
+    holder.masterId === null ? removalsSince(session, census.source, holder, sourceRunId) : undefined,
+    target?.masterId === null ? removalsSince(session, census.target, target, runId) : undefined,
+  ]);
+}
+
+/** Puts back the keys that a failure has lost. Returns false if that could revive deleted ones, and records it. */
+async function recover(session: Session, census: Census, holder: Node, { source, target }: Recovery): Promise<boolean> {
+  const { missing, isWanted } = holder.movingKeys!;
+  const slots = slotsOf(census);
+  const [, atTarget] = await removalsAtEnds(session, census, holder, target);
+  // An eviction takes keys from any slot, and may leave the markers.
+  const trustsMarkers = missing === 0 && (atTarget?.evicted ?? 0) === 0;
+  const marked = trustsMarkers ? await onMarkers(session, holder, 'markers', census.batch, slots) : [];
+  const doubtful = doubtfulSlots(slots, new Set(marked), (slot) => source === undefined || !owns(source, slot));
+  const range = [`${doubtful[0]}`, `${slots.find((slot) => slot > doubtful.at(-1)!) ?? 'none'}`];
+  if (!isWanted) {
+    const printed = await movingKeys(session, holder, 'count-absent', ...range);
+    const absent = sumOf([...printed.matchAll(/^absent:(\d+)/gm)].map(([, count]) => Number(count)));
+    if (absent === 0) return true;
+    const known = (await removalsAtEnds(session, census, holder, target)).filter((each) => each !== undefined);
+    const mayBeDeleted = known.length === 0 || known.some(({ calls, flushes }) => calls + flushes > 0);
+    if (mayBeDeleted) {
+      await movingKeys(session, holder, 'record', 'doubtful', `${absent}`);
+      return false;
+    }
+  }
+  await movingKeys(session, holder, 'put-back', ...range);
+  return true;
 }
 
 /** Whether each of `masters` still runs as it did, and all its replicas have received what it had then. */
@@ -84,9 +130,13 @@ export function areReplicated(masters: readonly Node[], nodes: readonly Node[]):
 }
 
 /** Deletes the copy once the keys are safe. If that cannot be seen yet, the next step tries again. */
-export async function settle(session: Session, { holder, shards, putBackBefore }: Settle): Promise<void> {
-  if (putBackBefore !== undefined) await movingKeys(session, holder, 'put-back', putBackBefore);
-  else if (!(await isComplete(session, holder, shards[0]!))) return;
+export async function settle(session: Session, { holder, shards, recovery }: Settle): Promise<void> {
+  const printed = await movingKeys(session, holder, 'census');
+  const census: Census = JSON.parse(/^census:(.*)/m.exec(printed)?.[1] ?? '');
+  const hasAllKeys = recovery
+    ? await recover(session, census, holder, recovery)
+    : await isComplete(session, census, holder, shards[0]!);
+  if (!hasAllKeys) return;
   let { nodes } = await survey(session);
   // The offsets must include the keys that were put back. The run IDs must be from before that.
   const masters = shards.map((master) => ({
@@ -98,8 +148,11 @@ export async function settle(session: Session, { holder, shards, putBackBefore }
     await session.pause();
     ({ nodes } = await survey(session));
   }
-  await Promise.all(
-    masters.flatMap((master) => shardOf(master, nodes)).map((node) => movingKeys(session, node, 'persist')),
-  );
-  if (areReplicated(masters, (await survey(session)).nodes)) await movingKeys(session, holder, 'discard');
+  // Otherwise the source could load the moved keys again, long after their copy has gone.
+  const saving = nodes.filter(({ id }) => id === holder.id).concat(masters.flatMap((master) => shardOf(master, nodes)));
+  const members = new Map(saving.map((node) => [node.id, node]));
+  await Promise.all([...members.values()].map((node) => movingKeys(session, node, 'persist')));
+  if (!areReplicated(masters, (await survey(session)).nodes)) return;
+  await movingKeys(session, holder, 'discard');
+  await onMarkers(session, holder, 'unmark', census.batch, slotsOf(census));
 }

@@ -36,6 +36,8 @@ export interface MovingKeys {
   readonly ageSeconds: number;
   /** How many keys the count after the batch has found missing. */
   readonly missing: number;
+  /** How many keys a failure may have lost, although clients may as well have deleted them. */
+  readonly doubtful: number;
   /** A person has asked for the keys to be put back. */
   readonly isWanted: boolean;
   readonly path: string;
@@ -95,8 +97,8 @@ function entryOf(line: string): Entry {
 }
 
 function movingKeysIn(text: string): MovingKeys | undefined {
-  const [, shard, runId = '', sourceRunId = '', age, missing, wanted, path = ''] =
-    /^moving_keys:(\S+) (\S+) (\S+) (-?\d+) (\d+) (yes|no) (.*)/m.exec(text) ?? [];
+  const [, shard, runId = '', sourceRunId = '', age, missing, doubtful, wanted, path = ''] =
+    /^moving_keys:(\S+) (\S+) (\S+) (-?\d+) (\d+) (\d+) (yes|no) (.*)/m.exec(text) ?? [];
   const [targetId, ...replicaIds] = shard?.split(',') ?? [];
   if (targetId === undefined) return undefined;
   return {
@@ -106,6 +108,7 @@ function movingKeysIn(text: string): MovingKeys | undefined {
     sourceRunId,
     ageSeconds: Number(age),
     missing: Number(missing),
+    doubtful: Number(doubtful),
     isWanted: wanted === 'yes',
     path,
   };

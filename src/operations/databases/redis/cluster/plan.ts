@@ -8,13 +8,21 @@ import { type Cluster, successorOf, whyMigrating, whyNotServed, whyUnhealthy } f
 export interface Repair {
   /**
    * - `unfinished`: `from` still owns them, although some of their keys may be on `to`.
-   * - `stray`: `to` owns them, and `from` has loaded their keys again after a restart.
+   * - `stray`: `to` owns them, and `from` has some of their keys.
+   * - `reloaded`: the same, but `from` has loaded those again after a restart, and keeps a copy of the batch.
    * - `forgotten`: `from` has given them to `to`, which has lost that change in a power cut.
    */
-  readonly state: 'unfinished' | 'stray' | 'forgotten';
+  readonly state: 'unfinished' | 'stray' | 'reloaded' | 'forgotten';
   readonly slots: readonly number[];
   readonly from: Node;
   readonly to: Node;
+}
+
+export interface Recovery {
+  /** The present master of the source's shard. Absent if that has given away its last slot. */
+  readonly source?: Node | undefined;
+  /** The master that the batch went to, if it responds. */
+  readonly target?: Node | undefined;
 }
 
 export type Move = { readonly why: Reason; readonly remaining?: number } & (
@@ -30,8 +38,8 @@ export type Move = { readonly why: Reason; readonly remaining?: number } & (
       readonly holder: Node;
       /** The masters whose shards must have the keys on disk. */
       readonly shards: readonly Node[];
-      /** Present if keys may be missing: the first slot that the move has not touched. */
-      readonly putBackBefore?: string;
+      /** Present if keys may be missing. */
+      readonly recovery?: Recovery;
     }
   | { readonly kind: 'meet'; readonly by: Node; readonly node: Node }
 );

@@ -20,7 +20,8 @@ function straysBeside(source: Node, target: Node, nodes: readonly Node[]): reado
       const isStray = (slot: number): boolean =>
         owns(to, slot) && !owns(from, slot) && (to === target || !to.open.includes(slot));
       const slots = from === target && to === source ? [] : [...new Set(from.open)].filter(isStray);
-      return slots.length === 0 ? [] : { state: 'stray', slots, from, to };
+      const hasReloaded = from.movingKeys !== undefined && from.movingKeys.sourceRunId !== from.runId;
+      return slots.length === 0 ? [] : { state: hasReloaded ? 'reloaded' : 'stray', slots, from, to };
     }),
   );
 }
@@ -68,14 +69,16 @@ export async function repairSlots(session: Session, { state, slots, from, to }: 
   const moveRest = (slot: number, ...options: readonly string[]): Promise<string> =>
     movingKeys(session, from, 'move-rest', `${slot}`, addressOf(session, to), `${count}`, ...options);
   // The end that does not own the slots may still attribute them to a master that has failed over.
-  const misinformed = state === 'stray' ? from : to;
+  const isLeftOver = state === 'stray' || state === 'reloaded';
+  const misinformed = isLeftOver ? from : to;
   const owner = state === 'unfinished' ? from : to;
   for (const slot of slots) await setSlot(misinformed, slot, 'NODE', owner.id);
   if (state === 'forgotten') return;
   for (const slot of slots) {
     await setSlot(misinformed, slot, 'IMPORTING', owner.id);
-    if (state === 'stray') {
-      await moveRest(slot);
+    if (isLeftOver) {
+      // Moving reloaded keys again would revive those that clients have deleted since.
+      await (state === 'stray' ? moveRest(slot) : movingKeys(session, from, 'drop-rest', `${slot}`, `${count}`));
       await setSlot(from, slot, 'STABLE');
     } else {
       await setSlot(from, slot, 'MIGRATING', to.id);
