@@ -13,9 +13,8 @@ const WITNESS = `${SET}-0`;
 const PEER = `${SET}-1`;
 const LAST = `${SET}-2`;
 const LARGE_ROWS = 300;
-const SETTINGS = `stream_throughput_outbound: 64KiB/s
+const SETTINGS = `stream_throughput_outbound: 32KiB/s
 streaming_keep_alive_period: 2s
-internode_streaming_tcp_user_timeout: 8s
 internode_tcp_user_timeout: 5s
 phi_convict_threshold: 5
 allocate_tokens_for_local_replication_factor: 1`;
@@ -59,7 +58,12 @@ describeFaults({
   adapt({ kind, metadata, data, spec }) {
     if (kind === 'DataPolicy') Object.assign(spec, { observeSeconds: 12, connection: { timeoutSeconds: 30 } });
     if (kind === 'ConfigMap')
-      Object.assign(data, { CASSANDRA_SEEDS: `${WITNESS}.cassandra`, MAX_HEAP_SIZE: '384M', MORE_SETTINGS: SETTINGS });
+      Object.assign(data, {
+        CASSANDRA_SEEDS: `${WITNESS}.cassandra`,
+        MAX_HEAP_SIZE: '384M',
+        SHARED_CLASSES: '/var/lib/cassandra',
+        MORE_SETTINGS: SETTINGS,
+      });
     if (kind !== 'StatefulSet') return;
     spec.replicas = metadata.name === SET ? 2 : 0;
     spec.template.spec.containers[0].image = `cassandra:${VERSION}`;

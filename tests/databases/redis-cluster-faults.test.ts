@@ -43,12 +43,15 @@ const AWAIT_MOVE = String.raw`for _ in $(seq 30); do
   sleep 0.1
 done`;
 
-async function moving(t: TrialSet, last: Move | undefined): Promise<Move | undefined> {
+/** The slot that the last fault has left open, which does not show that the move goes on. */
+let interrupted = 'none';
+
+async function moving(t: TrialSet): Promise<Move | undefined> {
   const pods = await t.pods();
   const hosts = pods
     .filter(({ metadata }) => ADDED.includes(metadata.name))
     .flatMap(({ status }) => status.podIP ?? []);
-  const lines = (await t.exec('db-0', ['sh', '-c', AWAIT_MOVE, last?.what ?? 'none', ...hosts])).split('\n');
+  const lines = (await t.exec('db-0', ['sh', '-c', AWAIT_MOVE, interrupted, ...hosts])).split('\n');
   const own = lines.find((line) => line.includes('myself'));
   const [, what, arrow, id] = /\[(\d+)-([<>])-(\w+)\]/.exec(own) ?? [];
   // The next fault must be noticed by itself.
@@ -60,8 +63,12 @@ async function moving(t: TrialSet, last: Move | undefined): Promise<Move | undef
 }
 
 /** The source keeps its copy until the batch is safe, and the target has an open slot for most of a batch. */
-const isUnfinished = async (t: TrialSet, _: Move, survivor: string): Promise<boolean> =>
-  /perdure-moving-keys|myself.*\[/.test(await t.sh(survivor, 'ls /data; redis-cli CLUSTER NODES'));
+async function isUnfinished(t: TrialSet, { what }: Move, survivor: string): Promise<boolean> {
+  const seen = await t.sh(survivor, 'ls /data; redis-cli CLUSTER NODES');
+  const [, open] = /myself.*\[(\d+)/.exec(seen) ?? [];
+  interrupted = open ?? what;
+  return open !== undefined || /^perdure-moving-keys$/m.test(seen);
+}
 
 /** Answers the hold as a person would who prefers a revived key to a lost one. */
 async function putBackDoubtfulKeys(t: TrialSet) {
@@ -149,6 +156,6 @@ describeFaults({
     container.command[2] = container.command[2].replaceAll(/redis-(server|check)/g, 'valkey-$1');
   },
   prepare: (t) => prepare(t).then(() => startDeleting(t)),
-  moving: (t, last) => putBackDoubtfulKeys(t).then(() => moving(t, last)),
+  moving: (t) => putBackDoubtfulKeys(t).then(() => moving(t)),
   extra: { 'stops when a batch has lost keys, and puts them back on request': stopsAtShortfall },
 });

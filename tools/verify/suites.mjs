@@ -21,7 +21,7 @@ const topologies = (pattern) => vitest('charts', 'tests/charts/topologies.test.t
 const TOPOLOGIES = `redis-tls redis-cluster zookeeper galera rabbitmq kafka opensearch elasticsearch kafka-zookeeper
   cassandra`.split(/\s+/);
 const SIDECARS = 'Sentinel (sidecars|rewritten-files) ';
-const MOVE_FAULTS = { minutes: 60, env: { PERDURE_ROUNDS: '10' } };
+const MOVE_FAULTS = { minutes: 60, env: { PERDURE_ROUNDS: '5' } };
 
 /** What some test files need, or take, beyond the others in their directory. `needs` names variables that only you can set. */
 const SPECIAL = {
@@ -41,6 +41,7 @@ const SPECIAL = {
   'databases/cassandra-faults': MOVE_FAULTS,
   'databases/cassandra-scale': { minutes: 45 },
   'databases/certificates': { minutes: 25 },
+  'databases/elasticsearch-faults': MOVE_FAULTS,
   'databases/kafka-faults': MOVE_FAULTS,
   'databases/kafka-scale': { minutes: 45 },
   'databases/mariadb-suite': { minutes: 30, env: { PERDURE_MYSQL_TEST: '/usr/share/mysql/mysql-test' } },

@@ -32,8 +32,8 @@ export interface FaultTrial extends Pick<Trial, 'profile' | 'name' | 'set' | 'ma
   prepare(t: TrialSet): Promise<unknown>;
   /** Runs before each change of size, for example to throttle the move. */
   before?(t: TrialSet, direction: Direction): Promise<unknown>;
-  /** A move in progress, by the database's own client. `last` is the one that the previous fault has hit. */
-  moving(t: TrialSet, last: Move | undefined): Promise<Move | undefined>;
+  /** A move in progress, by the database's own client. */
+  moving(t: TrialSet): Promise<Move | undefined>;
   /** Whether the move has yet to end, as `survivor` sees it during a fault of the other end. Only such a fault counts. */
   isUnfinished(t: TrialSet, move: Move, survivor: string): Promise<boolean>;
   /** For a database that moves data by itself: whether it has finished. */
@@ -152,7 +152,7 @@ export function describeFaults(trial: FaultTrial): void {
       const next = async () => {
         if (awaitsLanding && last && (await trial.hasLanded(t, last).catch(() => false))) return 'landed';
         const isWatched = isDue(direction) || healingSince !== undefined;
-        const move = isWatched ? await trial.moving(t, last).catch(() => undefined) : undefined;
+        const move = isWatched ? await trial.moving(t).catch(() => undefined) : undefined;
         return move ?? ((await hasSettled(t)) && (await trial.isAtRest?.(t)) !== false && 'settled');
       };
       for (;;) {

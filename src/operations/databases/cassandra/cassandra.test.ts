@@ -140,7 +140,7 @@ describe("Cassandra's actions", () => {
     const containerStatuses = [{ state: { running: { startedAt: '1970-01-01T00:01:40Z' } } }];
     const members = RING.map(({ rack, address }) => ({
       name: rack,
-      ready: true,
+      ready: false,
       container: {},
       pod: { status: { podIP: address, containerStatuses } },
     }));

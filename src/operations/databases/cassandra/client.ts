@@ -36,7 +36,7 @@ export const sstableVersions = async (session: Session, peer: Peer): Promise<rea
   ...new Set((await session.exec(peer, shell([JAVA, server, sstables]))).match(/\w+/g)),
 ];
 
-async function memberOf(session: Session, peer: Peer): Promise<Member> {
+export async function memberOf(session: Session, peer: Peer): Promise<Member> {
   const [text, status] = await Promise.all([
     session.exec(peer, shell([JAVA, server, node])),
     nodetool(session, peer, 'status').catch((error: Error) => error),

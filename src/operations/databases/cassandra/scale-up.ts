@@ -10,7 +10,7 @@ import {
   waitingFor,
 } from '../scale-up-driver.ts';
 import { subjectOf } from './actions.ts';
-import { begin, nodetool } from './client.ts';
+import { begin, memberOf, nodetool } from './client.ts';
 import {
   bootstrapStatistics,
   forgetAndRestart,
@@ -19,7 +19,7 @@ import {
   restartAfresh,
 } from './progress.ts';
 import { CASSANDRA_REASONS as WHY } from './reasons.ts';
-import { entryOf, hasNotJoined, type Member, whyItOwnsTokens, whyOthersNeed, whyUnhealthy } from './verdicts.ts';
+import { entryOf, type Member, ownAllTokens, whyItOwnsTokens, whyOthersNeed, whyUnhealthy } from './verdicts.ts';
 
 const DONE: Step = { done: true };
 
@@ -56,22 +56,31 @@ async function mustBootstrapAgain(session: Session, peer: Peer, member: Member):
   return member.version?.startsWith('4.') === true && hasGivenUp(session, peer);
 }
 
+/** Cassandra 5 exits soon after such a start, so this asks only the other members. */
+async function hasRestartedHalfway(session: Session, peer: Peer): Promise<boolean> {
+  if (peer.ready || !(await hasInheritedProgress(session, peer))) return false;
+  const others = { ...session, members: session.members.filter((each) => each !== peer) };
+  return ownAllTokens((await subjectOf(others, { member: peer.name })).cluster);
+}
+
 const join: ScaleUpAction = async (session, task) => {
-  const { cluster, member, peer } = await subjectOf(session, task);
   const notRunning = waitingFor(joining.NewMemberNotRunning({ member: task.member }));
   const restarting = waitingFor(WHY.CassandraStreamingAgain({ member: task.member }));
+  const peer = peerNamed(session, task.member);
   if (peer === undefined) return notRunning;
-  const isOutside = member?.mode !== 'NORMAL' && hasNotJoined(task.member, cluster);
-  if (isOutside && (await hasInheritedProgress(session, peer))) {
+  if (await hasRestartedHalfway(session, peer)) {
     await forgetAndRestart(session, peer, 'bootstrap');
     return restarting;
   }
-  if (member === undefined) return notRunning;
-  if (await mustBootstrapAgain(session, peer, member)) {
+  const own = await memberOf(session, peer).catch((error: Error) => error);
+  if (own instanceof Error) return waitingFor(joining.NewMemberSilent({ member: task.member, error: own.message }));
+  if (await mustBootstrapAgain(session, peer, own)) {
     await restartAfresh(session, peer, 'bootstrap');
     return restarting;
   }
-  if (member.mode !== 'NORMAL') return waitingFor(WHY.CassandraStarting({ mode: member.mode }));
+  if (own.mode !== 'NORMAL') return waitingFor(WHY.CassandraStarting({ mode: own.mode }));
+  const { cluster, member } = await subjectOf(session, task);
+  if (member === undefined) return notRunning;
   const why = whyUnhealthy(member, cluster);
   return why === null ? DONE : waitingFor(why);
 };

@@ -100,11 +100,12 @@ export function whyItOwnsTokens(member: Member | undefined, cluster: Cluster, id
   return nodes.length === 0 ? null : WHY.CassandraOwnsTokens({ nodes });
 }
 
-/** Whether the other members account for every node that owns tokens, so that this one has not joined. */
-export function hasNotJoined(name: string, cluster: Cluster): boolean {
-  const members = cluster.members
-    .filter((each) => each.name !== name)
-    .map((each) => ({ ...each, ring: each.ring.filter(({ state }) => !state.endsWith('J')) }));
+/** Whether these members account for every node that owns tokens. */
+export function ownAllTokens(cluster: Cluster): boolean {
+  const members = cluster.members.map((each) => ({
+    ...each,
+    ring: each.ring.filter(({ state }) => !state.endsWith('J')),
+  }));
   return whyItOwnsTokens(undefined, { ...cluster, members }) === null;
 }
 

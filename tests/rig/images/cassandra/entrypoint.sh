@@ -27,6 +27,11 @@ ${MORE_SETTINGS:-}
 END
 [[ $home = *-4.* ]] || echo "storage_compatibility_mode: ${STORAGE_COMPATIBILITY_MODE:-CASSANDRA_4}" >>$conf/cassandra.yaml
 jars=("$home"/libs/*)
+# A server that is restarted often saves its classes when it first exits. No directory may precede their jars.
+if [ -n "${SHARED_CLASSES:-}" ] && [[ $home != *-4.* ]]; then
+  if [ -s "$SHARED_CLASSES/server.jsa" ]; then option=SharedArchiveFile; else option=ArchiveClassesAtExit; fi
+  JVM_EXTRA_OPTS+=" -Xlog:disable -XX:+AllowArchivingWithJavaAgent -XX:$option=$SHARED_CLASSES/server.jsa"
+fi
 exec java "@$home/conf/modules" -javaagent:"$(echo "$home"/libs/jamm-*.jar)" -Xmx"${MAX_HEAP_SIZE:-1G}" ${JVM_EXTRA_OPTS:-} \
   -Dcassandra.jmx.local.port=7199 -Dcom.sun.management.jmxremote.authenticate=false -Dcassandra-foreground=yes \
-  -Dcassandra.storagedir=/var/lib/cassandra -cp "$conf:$(IFS=:; echo "${jars[*]}")" org.apache.cassandra.service.CassandraDaemon
+  -Dcassandra.storagedir=/var/lib/cassandra -cp "$(IFS=:; echo "${jars[*]}"):$conf" org.apache.cassandra.service.CassandraDaemon

@@ -50,7 +50,7 @@ move_rest() {
       names=$(names_in "$1" "$3")
       # A marker that arrives after a failure proves nothing.
       printf '%s\n' "$names" | grep "^ \"$marker" | while read -r name; do
-        printf 'ASKING\nSET %s late EX %s\n' "$name" $marker_seconds | cli -n "$database" | tail -n 1 | grep -qx OK ||
+        printf 'ASKING\nSET %s late EX %s\n' "$name" "$marker_seconds" | cli -n "$database" | tail -n 1 | grep -qx OK ||
           printf 'ASKING\nUNLINK %s\n' "$name" | cli -n "$database" >/dev/null
       done
       said=$({
@@ -68,16 +68,19 @@ move_rest() {
     done
   done
 }
-# The keys expire, because a command that deletes them would be counted as a client's.
+# Runs a command for each of $names in a slot that this member imports. "&" stands for the name.
+on_names() {
+  said=$(printf '%s\n' "$names" | sed "s/.*/ASKING\\n$1/" | cli -n "$database" --no-raw 2>&1) &&
+    ! printf '%s\n' "$said" | grep -q '^(error)'
+}
+# The keys expire, because a command that deletes them would be counted as a client's. A full server refuses that.
 drop_rest() {
   keyspace=$(cli INFO keyspace) || fail 'the keys cannot be counted'
   for database in $(printf '%s\n' "$keyspace" | sed -n 's/^db\([0-9]*\):.*/\1/p'); do
     until [ "$(cli -n "$database" CLUSTER COUNTKEYSINSLOT "$1")" = 0 ]; do
       names=$(names_in "$1" "$2")
-      for command in 'SET & "" PX 1' 'EXISTS &'; do
-        said=$(printf '%s\n' "$names" | sed "s/.*/ASKING\\n$command/" | cli -n "$database" --no-raw 2>&1) &&
-          ! printf '%s\n' "$said" | grep -m 1 '^(error)' >&2 || fail "the outdated keys of slot $1 could not be deleted"
-      done
+      { on_names 'SET & "" PX 1' && on_names 'EXISTS &'; } || on_names 'UNLINK &' ||
+        fail "the outdated keys of slot $1 could not be deleted: $(printf '%s\n' "$said" | tail -n 1)"
     done
   done
 }
@@ -98,7 +101,7 @@ case $1 in
   # A master that is full refuses the markers. Its slots then count as doubtful after a failure.
   mark)
     shift
-    for name; do printf 'SET %s "slot %s" EX %s\nGET %s\n' "$name" "${name##*:}" $marker_seconds "$name"; done | cli --no-raw ;;
+    for name; do printf 'SET %s "slot %s" EX %s\nGET %s\n' "$name" "${name##*:}" "$marker_seconds" "$name"; done | cli --no-raw ;;
   markers)
     shift
     said=$(printf 'GET %s\n' "$@" | cli -c --no-raw 2>&1)
