@@ -6,10 +6,11 @@ import type { TrialSet } from '../rig/trials/trial-set.ts';
 import { retry, succeeds } from '../rig/waiting.ts';
 import { adapterOf } from '../rig/writer.ts';
 
-/** The replication factor of each topic. */
-const TOPICS = { single: 1, double: 2 };
-const PARTITIONS = 3;
-const RECORDS = 200;
+/** With these sizes, the new broker's share is one partition of each topic. */
+const TOPICS = {
+  single: { replicationFactor: 1, numPartitions: 1, records: 150 },
+  double: { replicationFactor: 2, numPartitions: 3, records: 300 },
+};
 const RECORD_BYTES = 400_000;
 const BROKERS = { 0: 'kafka-0', 100: 'kafka-broker-0', 101: 'kafka-broker-1' };
 const partitionBytes = new Map<string, number>();
@@ -52,10 +53,10 @@ describeFaults({
   async prepare(t) {
     const env = { BROKERS: 'kafka-0.kafka:9092,kafka-broker-0.kafka:9092' };
     await t.writer.startIdle({ adapter: adapterOf('kafka'), packages: ['kafkajs@2.2.4'], env });
-    for (const [topic, replicationFactor] of Object.entries(TOPICS)) {
-      const topics = [{ topic, replicationFactor, numPartitions: PARTITIONS }];
+    for (const [topic, { records, ...layout }] of Object.entries(TOPICS)) {
+      const topics = [{ topic, ...layout }];
       await retry('the topic exists', () => admin(t, 'createTopics', { topics }));
-      for (let n = 0; n < RECORDS; n++) await retry('a write', () => t.writer.call('write', n, topic, RECORD_BYTES));
+      for (let n = 0; n < records; n++) await retry('a write', () => t.writer.call('write', n, topic, RECORD_BYTES));
       for (const { partition, high } of await admin(t, 'fetchTopicOffsets', topic))
         partitionBytes.set(`${topic}-${partition}`, high * RECORD_BYTES);
     }
@@ -103,7 +104,8 @@ describeFaults({
   },
   async expectData(t) {
     for (const { topic, replicas, isr } of await partitionsOf(t))
-      expect([replicas.length, isr.length]).toEqual([TOPICS[topic], TOPICS[topic]]);
-    for (const topic of Object.keys(TOPICS)) expect(new Set(await t.writer.call('readAll', topic)).size).toBe(RECORDS);
+      expect([replicas.length, isr.length]).toEqual(Array(2).fill(TOPICS[topic].replicationFactor));
+    for (const [topic, { records }] of Object.entries(TOPICS))
+      expect(new Set(await t.writer.call('readAll', topic)).size).toBe(records);
   },
 });

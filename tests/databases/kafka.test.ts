@@ -75,7 +75,7 @@ describeTrial({
   async halfway(t) {
     const now = await assignment(t);
     return (
-      now.some((each) => /^ballast-0=\d+,0,1,101$/.test(each)) &&
+      now.some((each) => /^ballast-0=101,\d+,0,1$/.test(each)) &&
       now.some((each) => /^orders-2=1,2,(0|100)$/.test(each))
     );
   },
