@@ -1,13 +1,14 @@
 // Nothing that Perdure runs may kill a small server that has one huge value and an open schema change.
 import { spawn } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { loadavg, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as pause } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { startCli } from '../rig/cli.ts';
 import { type Cluster, imagesFile, startCluster } from '../rig/cluster.ts';
+import { restore } from '../rig/databases/commands.ts';
 import { containerMemory } from '../rig/host/container-memory.ts';
 import { install } from '../rig/install.ts';
 import { Kube } from '../rig/kubectl.ts';
@@ -18,11 +19,13 @@ const wanted = process.env.PERDURE_DATABASES?.split(',') ?? Object.keys(SUBJECTS
 const home = mkdtempSync(join(tmpdir(), 'perdure-budget-'));
 const figures = [];
 const CLIENT_PAUSE_MS = 5;
+/** How many requests are timed before each step, and again after it. */
+const IDLE_REQUESTS = Number(process.env.PERDURE_IDLE_REQUESTS ?? 20);
 let cluster: Cluster;
 
 beforeAll(async () => {
   const images = [...new Set(wanted.map((name) => SUBJECTS[name].images))].flatMap((each) => each?.() ?? []);
-  cluster = await startCluster({ images: imagesFile('budget', images) });
+  cluster = await startCluster({ images: imagesFile('budget', images), isUndisturbed: true });
 });
 afterAll(async () => {
   console.table(figures);
@@ -49,6 +52,9 @@ function sessionOf([program, ...args]: readonly string[]) {
     end: () => child.kill(),
   };
 }
+
+const p99Of = (latencies: number[]): number =>
+  Number(latencies.sort((a, b) => a - b)[Math.floor(0.99 * latencies.length)].toFixed(1));
 
 const setOf = (name: string, { container, limit }) => ({
   apiVersion: 'apps/v1',
@@ -88,7 +94,7 @@ describe.for(wanted)('%s', (name) => {
 
   it('survives a log run, a backup with every option, the policy and why', async ({ onTestFinished }) => {
     const kube = new Kube(cluster.kube.kubectl, cluster.kubeconfig, name);
-    await install(kube, [setOf(name, subject)], { network: 'its clients run on the host' });
+    await install(kube, [setOf(name, subject)], { network: 'its clients run on the host', ...subject.excuses });
     await kube.ok(['rollout', 'status', 'sts/db']);
     const { podIP } = (await kube.json(['get', 'pod/db-0'])).status;
     const open = () => sessionOf(subject.client(podIP));
@@ -98,28 +104,46 @@ describe.for(wanted)('%s', (name) => {
     };
     await retry('the server answers', () => inSession(''), 60_000);
     await inSession(subject.seed);
-    const [client, migration] = [open(), open()];
+    const client = subject.timedClient?.(podIP) ?? open();
+    const migration = open();
     onTestFinished(() => void [client, migration].map(({ end }) => end()));
     // Redis overwrites its own environment, so another process marks the container.
     await kube.ok(['exec', 'db-0', '--', 'sh', '-c', 'sleep 3600 >/dev/null 2>&1 &']);
     const memory = containerMemory(`BUDGET=${home}/${name}`);
 
-    /** Runs `work` beside a client whose session a restart of the server would end. */
-    async function measure<T>(step: string, work: () => Promise<T>): Promise<T> {
-      const before = memory.bytes();
+    async function timeRequests(isWanted: (count: number) => boolean, onEach = () => {}): Promise<number[]> {
       const latencies = [];
-      let peak = before;
-      let isDone = false;
-      const result = work().finally(() => (isDone = true));
-      while (!isDone || latencies.length < 200) {
+      while (isWanted(latencies.length)) {
         const start = performance.now();
         await client.ask(subject.ping);
         latencies.push(performance.now() - start);
-        peak = Math.max(peak, memory.bytes());
+        onEach();
         await pause(CLIENT_PAUSE_MS);
       }
-      const p99 = latencies.sort((a, b) => a - b)[Math.floor(0.99 * latencies.length)];
-      figures.push({ name, step, addedMiB: Math.round((peak - before) / 2 ** 20), p99Ms: Number(p99.toFixed(1)) });
+      return latencies;
+    }
+
+    /** Runs `work` beside a client whose session a restart of the server would end. */
+    async function measure<T>(step: string, work: () => Promise<T>): Promise<T> {
+      const idle = await timeRequests((count) => count < IDLE_REQUESTS);
+      const before = memory.bytes();
+      let peak = before;
+      let isDone = false;
+      const result = work().finally(() => (isDone = true));
+      const busy = await timeRequests(
+        () => !isDone,
+        () => (peak = Math.max(peak, memory.bytes())),
+      );
+      idle.push(...(await timeRequests((count) => count < IDLE_REQUESTS)));
+      figures.push({
+        name,
+        step,
+        addedMiB: Math.round((peak - before) / 2 ** 20),
+        requests: busy.length,
+        p99Ms: p99Of(busy),
+        idleP99Ms: p99Of(idle),
+        load: Number(loadavg()[0].toFixed(1)),
+      });
       expect(memory.kills(), step).toBe(0);
       return result;
     }
@@ -128,14 +152,11 @@ describe.for(wanted)('%s', (name) => {
         const { code, stderr } = await startCli([...args, '-n', name, '--kubeconfig', cluster.kubeconfig], {
           timeoutMs: 180_000,
         }).done;
-        const isRefused = subject.refusal !== undefined && args[0] === 'backup';
-        if (isRefused) expect.soft(stderr, step).toContain(subject.refusal);
-        else expect.soft(statuses, `${step}: ${stderr}`).toContain(code);
+        expect.soft(statuses, `${step}: ${stderr}`).toContain(code);
       });
     const backup = ['backup', 'sts/db', join(home, name)];
 
     await client.ask(subject.ping);
-    await measure('nothing', async () => {});
     await run('backup', [0], ...backup, '--value-checksums');
     await inSession(subject.write);
     if (subject.hasLog) await run('log run', [0], ...backup, '--log');
@@ -145,14 +166,16 @@ describe.for(wanted)('%s', (name) => {
     await run('backup beside a schema change', [subject.statusIfLocked ?? 0], ...backup, '--value-checksums');
     await measure('policy', async () => {
       await kube.apply({ apiVersion: 'perdure.dev/v1alpha1', kind: 'DataPolicy', metadata: { name: 'db' }, spec: {} });
-      await until('the policy has a leader, or says why not', async () => {
+      await until('the policy has a leader', async () => {
         const { status } = await kube.json(['get', 'datapolicy/db']);
-        return subject.refusal ? JSON.stringify(status ?? {}).includes(subject.refusal) : status?.members?.[0]?.role;
+        return status?.members?.[0]?.role;
       });
     });
     await run('why', [0, 1, 2], 'why', 'sts/db');
     expect((await kube.json(['get', 'pod/db-0'])).status.containerStatuses[0].restartCount).toBe(0);
     // The policy's queries would otherwise delay the next subject's client.
     await kube.ok(['delete', 'datapolicy/db', '--wait=false']);
+    if (subject.isRestored)
+      expect(await restore(kube, join(home, name, 'db'), '--test')).toMatchObject({ verified: true });
   });
 });

@@ -57,7 +57,7 @@ describe.skipIf(kubectl === undefined || !hasPostgres || redis === null)('the ch
 
   beforeAll(async () => {
     home = mkdtempSync(join(tmpdir(), 'perdure-checks-'));
-    cluster = await startCluster({ images: imagesOf('checks', { 'redis:7.4.0': redis! }) });
+    cluster = await startCluster({ images: imagesOf('checks', { 'redis:7.4.0': redis! }), isUndisturbed: true });
     const pg = set('pg', {
       image: 'postgres',
       env: Object.entries({ POSTGRES_PASSWORD: 'secret', PGDATA: '/data/pg' }).map(([name, value]) => ({
@@ -109,7 +109,7 @@ describe.skipIf(kubectl === undefined || !hasPostgres || redis === null)('the ch
     expect(readFileSync(join(path, 'backup.yaml'), 'utf8')).not.toContain('verifiedAt');
   });
 
-  it('restores no backup without the data of unlogged tables and sequences unasked', async () => {
+  it('saves unlogged tables and sequences, and restores no backup without their data unasked', async () => {
     const store = join(home, 'unlogged');
     await sql('create schema "a b"; create table "a b".bulk as select 1');
     await backUp(cluster.kube, 'sts/pg', store);
@@ -122,6 +122,12 @@ describe.skipIf(kubectl === undefined || !hasPostgres || redis === null)('the ch
     expect(replayed.warnings.join()).toMatch(/the log does not have the data of unlogged/);
     await cluster.kube.ok(['delete', 'namespace', 'replayed', '--wait=false']);
 
+    const whole = await backUp(cluster.kube, 'sts/pg', store);
+    expect(await test(whole.path, '--query', 'select count(*) = 1 from "a b".bulk')).toMatchObject({ verified: true });
+    await backUp(cluster.kube, 'sts/pg', store, '--log');
+    await expect(restore(cluster.kube.in('copy'), join(store, 'pg'))).rejects.toThrow('--accept volatile-data');
+
+    await sql(`create unlogged table "a b".large as select repeat('a', 5000000)`);
     const { path, warnings } = await harmed(backUp(cluster.kube, 'sts/pg', store));
     for (const name of ['table postgres."a b".bulk', 'sequence postgres."a b".numbers'])
       expect(warnings.join()).toContain(`unlogged ${name}`);

@@ -2,15 +2,20 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { physicalBackup } from '../../src/operations/databases/mysql/backup/index.ts';
 import { loginTo } from '../../src/operations/databases/mysql/client.ts';
 import { inEachDatabase } from '../../src/operations/databases/postgresql/backup.ts';
 import { psql } from '../../src/operations/databases/postgresql/login.ts';
 import { redisMigration } from '../../src/operations/databases/redis/migration/index.ts';
 import { shell } from '../../src/operations/databases/shell/script.ts';
-import { mariadb } from './values/mysql.ts';
+import { has } from '../rig/process.ts';
+import { mariadb, mysql } from './values/mysql.ts';
 import { postgresql } from './values/postgresql.ts';
 import { redis } from './values/redis.ts';
 import { Server } from './values/server.ts';
+
+const withFree = (command: readonly string[], mebibytes: number) =>
+  command.map((word) => word.replace('room=$(free_memory)', `room=${mebibytes * 2 ** 20}`));
 
 describe.skipIf(postgresql.programs().includes(null))('PostgreSQL', () => {
   const { commands } = postgresql;
@@ -41,6 +46,52 @@ describe.skipIf(postgresql.programs().includes(null))('PostgreSQL', () => {
     expect(counted.find(({ name }) => name.endsWith('.free'))).toMatchObject({ count: 1 });
     const checked = String(server.run(commands.checks.find(({ name }) => name === 'amcheck').command));
     expect(checked.match(/^unchecked.*lock timeout/gm)).toHaveLength(300);
+  });
+
+  it('has one limit on its waits in all databases', async () => {
+    const source = await Server.create(postgresql);
+    onTestFinished(() => source.remove());
+    await source.initialize();
+    source.ask('alter system set max_prepared_transactions = 3');
+    await source.stop();
+    await source.start();
+    for (const name of ['a', 'b', 'c'])
+      source.ask(
+        `create database ${name};\n\\c ${name}\ncreate table t (); begin; lock t; prepare transaction '${name}'`,
+      );
+    const showingLimits = commands.count.map((word) => word.replace('count_database() {', '$& echo "limit $lock_ms";'));
+    const printed = String(source.run(showingLimits));
+    expect(printed.match(/(?<=^limit )\d+/gm).slice(0, 4)).toEqual(['5000', '2500', '1250', '625']);
+    expect(printed.match(/unread$/gm)).toHaveLength(3);
+  });
+
+  it('saves unlogged rows of up to 4 MiB, unless they refer to logged ones', async () => {
+    const source = await Server.create(postgresql);
+    const copy = await Server.create(postgresql);
+    onTestFinished(async () => void (await Promise.all([source.remove(), copy.remove()])));
+    await source.initialize();
+    const enter = '\\c "a b"\n';
+    source.ask(`create database "a b";\n${enter}create table kept (id int primary key); insert into kept values (1);
+      create unlogged table "s t" (id serial primary key, gone int, v text, f float8, twice int generated always as (2 * id) stored);
+      alter table "s t" drop gone; create unlogged table child (id int references "s t"); create unlogged table empty ();
+      insert into "s t" (v, f) values ('\\.', 0.1::float8 + 0.2), (E'ü\\n\\\\.\\tx', null); insert into child values (2);
+      create unlogged table changed as select 1`);
+    const saved = source.run(commands.volatile.save);
+    source.ask(`${enter}alter table changed set logged`);
+    const backup = source.backUp();
+    copy.load(backup);
+    copy.run(commands.volatile.load, { locations: backup.locations.replaceAll('@', copy.folder) }, saved);
+    await copy.start();
+    const print = `${enter}insert into "s t" default values; table "s t"; table child; table changed`;
+    expect(copy.ask(print)).toBe(source.ask(print));
+
+    for (const change of [
+      'insert into child values (1); alter table child add k int references kept',
+      `alter table child drop k; update "s t" set v = repeat('a', 5000000)`,
+    ]) {
+      source.ask(enter + change);
+      expect(() => source.run(commands.volatile.save)).toThrow('larger than 4 MiB, or refers to a logged table');
+    }
   });
 
   it('gives up on the lock of a prepared transaction, in the source and in its restored copy', async () => {
@@ -100,13 +151,53 @@ describe.skipIf(mariadb.programs().includes(null))('MariaDB', () => {
   });
 
   it('dumps a value only if the container has the memory for it', () => {
-    const withFree = (mebibytes: number) =>
-      mariadb.commands.save.map((word) => word.replace('room=$(free_memory)', `room=${mebibytes * 2 ** 20}`));
     server.ask('SET GLOBAL max_allowed_packet = 16777216');
     server.ask("INSERT INTO s.t VALUES (1, 'a'), (2, REPEAT('a', 10000000))");
-    expect(server.run(withFree(40)).length).toBeGreaterThan(1e7);
-    expect(() => server.run(withFree(30))).toThrow('a value is larger than 8 MiB');
+    expect(server.run(withFree(mariadb.commands.save, 40)).length).toBeGreaterThan(1e7);
+    expect(() => server.run(withFree(mariadb.commands.save, 30))).toThrow('a value is larger than 8 MiB');
   });
+
+  it('computes a checksum only if the values must fit into the container', () => {
+    server.ask(
+      "CREATE TABLE s.large (v LONGTEXT) SELECT REPEAT('a', 10000000) v; CREATE TABLE s.small (v LONGTEXT) SELECT 'a' v",
+    );
+    const summed = (mebibytes: number) =>
+      String(server.run(withFree(mariadb.commands.count, mebibytes), { checksums: 'true' })).match(
+        /^s.(large|small)(?=.*exact\t\d)/gm,
+      );
+    expect(summed(1000).sort()).toEqual(['s.large', 's.small']);
+    expect(summed(30)).toEqual(['s.small']);
+  });
+
+  async function lock(statement: string): Promise<void> {
+    const client = spawn('sh', ['-c', `exec ${mariadb.shell.client} --unbuffered`], server.options);
+    onTestFinished(() => void client.kill());
+    client.stdin.write(`${statement}; SELECT 1;\n`);
+    await once(client.stdout, 'data');
+  }
+
+  it('ends the dump program if it waits for a lock', async () => {
+    await lock('LOCK TABLES mysql.db WRITE');
+    expect(() => server.run(mariadb.commands.save)).toThrow('it had waited 10 seconds for a lock');
+  });
+
+  it.runIf(has('mariadb-backup'))('ends mariadb-backup if it waits for a lock', async () => {
+    await lock('BACKUP STAGE START');
+    expect(() => server.run(physicalBackup('mariadb').save)).toThrow('it had waited 3 seconds for a lock');
+  });
+});
+
+it.skipIf(mysql.programs().includes(null))('expands a JSON document of MySQL only if it fits', async () => {
+  const server = await Server.create(mysql);
+  onTestFinished(() => server.remove());
+  await server.initialize();
+  server.ask(
+    "CREATE DATABASE s; CREATE TABLE s.t (j JSON); INSERT INTO s.t VALUES (NULL), (JSON_ARRAY(REPEAT('a', 3000000)))",
+  );
+  for (const command of [mysql.commands.survey, mysql.commands.save]) {
+    server.run(withFree(command, 60));
+    expect(() => server.run(withFree(command, 30))).toThrow('too little memory');
+  }
 });
 
 describe.skipIf(redis.programs().includes(null))('Redis', () => {

@@ -96,9 +96,12 @@ it.each([
     expect(await run(backupLog)).toMatchObject({ isCounted: true });
   }));
 
-it('stores a piece first if a measurement that was asked for is slow to begin', () =>
+it.each([
+  [true, 30_000],
+  [undefined, 3000],
+])('stores a piece first if a measurement is slow to begin; asked for: %s', (measure, surveyMs) =>
   withDatabase(undefined, async ({ run, pieces }) => {
-    const measured = (options, context) => backupLog({ ...options, measure: true }, context);
-    expect((await run(measured, { surveyMs: 30_000 })).result.warnings).toEqual([]);
+    const measured = (options, context) => backupLog({ ...options, measure }, context);
+    expect((await run(measured, { surveyMs })).result.warnings).toEqual([]);
     expect((await pieces()).map(({ contents }) => contents?.objectCount)).toEqual([undefined, 1]);
   }));

@@ -2,6 +2,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { diskFlags, type Excuses } from './harsh.ts';
 import { KEPT } from './images/releases.ts';
+import { watchRestarts } from './kills.ts';
 import { Kube, newestKubectl } from './kubectl.ts';
 import { root } from './paths.ts';
 import { Perdure } from './perdure.ts';
@@ -31,6 +32,8 @@ export interface ClusterOptions {
   readonly excuses?: Excuses;
   /** False gives Perdure's own default: open volumes without a size. */
   readonly hasRealDisks?: boolean;
+  /** No test restarts a member's container, so any such restart fails the file. */
+  readonly isUndisturbed?: boolean;
   /** Further flags for `perdure up`. */
   readonly flags?: readonly string[];
 }
@@ -59,6 +62,7 @@ export async function startCluster({
   images,
   excuses,
   hasRealDisks = true,
+  isUndisturbed = false,
   flags: more = [],
 }: ClusterOptions = {}): Promise<Cluster> {
   const { PERDURE_BED_STATE: bed, PERDURE_RUNNING: dataDir, PERDURE_UPSTREAM: upstream } = process.env;
@@ -84,6 +88,7 @@ export async function startCluster({
   ];
   await perdure.up(...flags);
   const { kubeconfig } = perdure;
+  const restarts = isUndisturbed ? await watchRestarts(kubeconfig) : () => [];
   return {
     kube: new Kube(kubectl!, kubeconfig),
     kubeconfig,
@@ -91,6 +96,10 @@ export async function startCluster({
     perdure,
     dataDir: perdure.dataDir,
     crash: () => perdure.kill().then(() => perdure.up(...flags)),
-    remove: () => perdure.remove(),
+    async remove() {
+      const restarted = restarts();
+      await perdure.remove();
+      if (restarted.length > 0) throw new Error(`restarted: ${restarted.join(', ')}`);
+    },
   };
 }

@@ -57,7 +57,7 @@ export class Perdure {
     });
   }
 
-  /** Rejects afterwards if a database was killed for its memory. A test that wants that deletes the pod first. */
+  /** Rejects afterwards if a database was killed for its memory, or had a crash restart. A test that wants that deletes the pod first. */
   async remove(): Promise<void> {
     // Some tests leave their cluster down or frozen.
     const killed = await Promise.race([killedServers(this.kubeconfig), pause(10_000, [], { ref: false })]).catch(
@@ -65,6 +65,6 @@ export class Perdure {
     );
     await this.command(['reset', '--yes']).catch(() => {});
     rmSync(this.dataDir, { recursive: true, force: true });
-    if (killed.length > 0) throw new Error(`killed for lack of memory: ${killed.join(', ')}`);
+    if (killed.length > 0) throw new Error(`killed for lack of memory, or crashed: ${killed.join(', ')}`);
   }
 }

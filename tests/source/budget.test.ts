@@ -58,17 +58,14 @@ const DIRECT = {
     'redis/migration/files.sh',
     'redis/restart/copies.sh',
   ],
-  'The program takes no limit for its session.': [
-    'mariadb/upgrade/index.ts',
-    'mysql/backup/physical-save.sh',
-    'mysql/backup/save.sh',
-  ],
+  'It applies the budget to a program that takes no limit.': ['mysql/backup/lock-limit.sh'],
+  'The program takes no limit for its session.': ['mariadb/upgrade/index.ts'],
   'It connects to no server.': ['mysql/restart/mysql.sh', 'postgresql/upgrade/rejected.ts'],
 };
 
 /** A limit that is lifted, left to the server or above the budget, or options that replace those of the login. */
 const CHANGES_LIMITS =
-  /(lock_timeout|lock_wait_timeout) *(=|to) *(?! |\$\{?lock_seconds|[12]\b|'5s')\S|in \('lock_timeout'|PGOPTIONS=(?!"?\$\{?PGOPTIONS)|unset .*PGOPTIONS|reset all/i;
+  /(lock_timeout|lock_wait_timeout) *(=|to) *(?! |\$\{?lock_seconds|:lock_ms|[12]\b|'5s')\S|in \('lock_timeout'|PGOPTIONS=(?!"?\$\{?PGOPTIONS)|unset .*PGOPTIONS|reset all/i;
 const OWN_LIMITS = {
   "It must see the server's own settings, and reads only catalogs.": [
     'postgresql/diagnosis/client.ts',

@@ -1,5 +1,6 @@
 import type { Peer, Session } from '../../operations/databases/driver.ts';
-import { LOGIN, mongosh, withConnect } from '../../operations/databases/mongodb/client.ts';
+import { LOGIN, mongosh } from '../../operations/databases/mongodb/client.ts';
+import { withConnect } from '../../operations/databases/mongodb/scripts.ts';
 import { shell } from '../../operations/databases/shell/script.ts';
 import SCRIPT from './mongodb.js?raw' with { type: 'text' };
 import { clientScript, isOneOf, lineExchange, numbersIn, printVariables, SLOW, variablesIn } from './shared.ts';

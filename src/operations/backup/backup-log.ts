@@ -202,7 +202,10 @@ export async function saveLog(context: Context, options: LogOptions, isLogStored
     firstBase,
     present: await manifestsOfPiece(context, source, backup, destination),
   };
-  const isCheap = options.measure !== false && isSmall(backup, previous && (await withMeasurement(store, previous)));
+  // The piece that this run has stored has no measurement, because that was postponed.
+  const isPostponed = isLogStored && options.measure === undefined;
+  const isCheap =
+    isPostponed || (options.measure !== false && isSmall(backup, previous && (await withMeasurement(store, previous))));
   const measure = await beginMeasuring(context, source, options, { isCheap, isLogStored });
   const saved = await savePiece(context, archive, log).catch(interrupted);
   return { store, saved, firstBase, backups: bases, slots, recalled, destination, measure };

@@ -1,4 +1,5 @@
 import { basename } from 'node:path';
+import { nameSuffix } from '../../base/random.ts';
 import { parseTime, rfc3339 } from '../../base/time.ts';
 import type { RecoveryWindow } from '../base/backup-schedule.ts';
 import {
@@ -18,7 +19,7 @@ import { accepting } from '../custody/risks.ts';
 import { unfinishedWork } from '../custody/unfinished.ts';
 import { unlessDenied } from './access.ts';
 import { backupsIn } from './catalog.ts';
-import { nameAt } from './description.ts';
+import { nameAt, RANDOM_LENGTH } from './description.ts';
 import type { Backup } from './format.ts';
 import { namesakesOf } from './history/histories.ts';
 import { clusterOf } from './history/lineage.ts';
@@ -97,7 +98,10 @@ export async function freeName(context: Context, store: BackupStore, subject: st
   for (;;) {
     const holdsUntil = rfc3339(context.clock.now());
     const name = nameAt(subject, holdsUntil);
-    if ((await store.list(name).catch(unlessDenied(new Map()))).size === 0) return { name, holdsUntil };
+    const taken = await store.list(name).catch(unlessDenied(null));
+    const mayCollide = taken === null && (await store.mayReplace?.());
+    if (mayCollide) return { name: name + nameSuffix(context.random, RANDOM_LENGTH), holdsUntil };
+    if (!taken?.size) return { name, holdsUntil };
     await pause(context, 1000);
   }
 }

@@ -4,16 +4,23 @@ import { parseDocuments, readText } from './documents.ts';
 import { type Backup, LATEST_FORMAT, type StoredFile } from './format.ts';
 import { type BackupStore, DESCRIPTION } from './stores/store.ts';
 
-/** Matches a backup's name, which is the name of a workload or application followed by a timestamp. */
-export const NAME = /^(.+)-\d{8}t\d{6}z$/;
+/**
+ * Matches a backup's name, which is the name of a workload or application followed by a timestamp. It ends in a random
+ * part if its store could not have kept two backups of one second apart.
+ */
+export const NAME = /^(.+)-\d{8}t\d{6}z(?:[0-9a-z]{8})?$/;
 /**
  * Like NAME, but also matches one workload's part of an application backup. For `shop-20260115t123000z.sts.db`, the
  * groups are `shop`, `2026`, `01`, `15` and `.sts.db`.
  */
-export const ENTRY = /^(.+)-(\d{4})(\d\d)(\d\d)t\d{6}z(\.(?:sts|deploy)\..+)?$/;
+export const ENTRY = /^(.+)-(\d{4})(\d\d)(\d\d)t\d{6}z(?:[0-9a-z]{8})?(\.(?:sts|deploy)\..+)?$/;
 
 export const nameAt = (subject: string, time: string): string =>
   `${subject}-${time.replace(/[-:]/g, '').toLowerCase()}`;
+
+export const RANDOM_LENGTH = 8;
+
+export const hasRandomPart = (name: string): boolean => /t\d{6}z[0-9a-z]{8}(\.|$)/.test(name);
 
 export function asBackup(object: KubeObject | undefined): Backup {
   if (object?.kind !== 'Backup' || typeof object.status?.holdsUntil !== 'string' || object.spec === undefined)
@@ -51,6 +58,7 @@ export const driverFile = (name: string): string => `data.file.${name}`;
 export const dataFilesOf = (backup: Backup): readonly DataFile[] => [
   ...(backup.spec.method === undefined ? [dataOf(backup)] : []),
   ...(backup.status.files ?? []),
+  ...(backup.status.volatile ? [backup.status.volatile.file] : []),
   ...(backup.status.volumes ?? []).flatMap(({ archive }) => archive ?? []),
 ];
 

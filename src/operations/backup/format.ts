@@ -81,6 +81,8 @@ export interface BackupStatus extends Measured {
   readonly contents?: Contents;
   /** The weakest consistency level of anything in the backup. Absent before format 3. */
   readonly consistency?: Consistency;
+  /** Rows that `data` lacks, and that were saved beside it. */
+  readonly volatile?: VolatileRows;
   /** The files that a backup driver saved. `data` then has the driver's index, as JSON. */
   readonly files?: readonly StoredFile[];
   /**
@@ -151,6 +153,14 @@ export interface StoredFile extends Measured {
   readonly file: string;
   /** Measured in the pod, before compression and encryption. */
   readonly source: Measured;
+}
+
+export interface VolatileRows {
+  readonly file: StoredFile;
+  /** The tables and sequences, as the survey names them. */
+  readonly names: readonly string[];
+  /** Those of them that had data. */
+  readonly filled: readonly string[];
 }
 
 export interface ResticSnapshot {
@@ -312,7 +322,7 @@ export const bytesOf = ({ archive, restic }: SavedVolume): number => archive?.by
 /** How many bytes the whole backup adds to the store. */
 export function storedBytes({ spec, status }: Backup): number {
   const { volumes = [], files = [], databaseFiles } = status;
-  const bytes = files.reduce((sum, each) => sum + each.bytes, status.bytes);
+  const bytes = files.reduce((sum, each) => sum + each.bytes, status.bytes + (status.volatile?.file.bytes ?? 0));
   if (spec.method !== undefined) return bytes;
   return volumes.reduce((sum, each) => sum + bytesOf(each), bytes + (databaseFiles?.addedBytes ?? 0));
 }

@@ -43,7 +43,7 @@ export class Records {
   saved(backup: Backup, path: string): Promise<void> {
     const { apiVersion, kind, metadata, spec, status } = withoutObjects(backup);
     // Leave out the lists of volumes and files, which could exceed the size limit of an API object.
-    const { volumes: _, sharedClaims: __, files: ___, ...rest } = status;
+    const { volumes: _, sharedClaims: __, files: ___, volatile: ____, ...rest } = status;
     const object = {
       apiVersion,
       kind,

@@ -5,7 +5,7 @@ import type { Container } from '../base/observed.ts';
 import { containerFor } from '../members/index.ts';
 import { MoverUnavailable } from '../movers/mover.ts';
 import { whyAnyExclusive } from '../workload/pods/exclusive.ts';
-import { type Survey, surveyOf } from '../workload/survey.ts';
+import { isUnlogged, type Survey, surveyOf } from '../workload/survey.ts';
 import { supports } from '../workload/transfer/filters.ts';
 import { type Volume, volumesOf } from '../workload/volumes.ts';
 import { type Backup, type BackupStatus, type Contents, type StoredFile, weakest } from './format.ts';
@@ -17,13 +17,13 @@ import { recordContents } from './proof/record-contents.ts';
 import { owned } from './retention/owner.ts';
 import { copiedVolumes, endOf, readManifests, type SaveOrder, savedElsewhere } from './save.ts';
 import { describe, type Source } from './source.ts';
-import { reportUnsavedRows } from './volatile-rows.ts';
+import { saveVolatileRows } from './volatile-rows.ts';
 import { layoutOf, saveDatabaseFiles } from './volumes/database-files.ts';
 import { planVolumes } from './volumes/plan.ts';
 import { type Into, saveVolumes } from './volumes/save.ts';
 import { inSession } from './volumes/session.ts';
 import { checkNoStoredPassword } from './volumes/stored-passwords.ts';
-import { type Destination, encrypts, writeBackup } from './write.ts';
+import { type Destination, encrypts, streamSource, writeBackup } from './write.ts';
 
 interface Surveyed extends Source {
   readonly container: Container;
@@ -74,6 +74,7 @@ async function copyDatabase(
     context.warn('fallback', "a mover cannot mount all of the database's files, so they pass through the API server");
   }
   context.report({ kind: 'step', step: 'copy', description: `copy the data from ${member.name}` });
+  if (survey?.needsStandIn) return { data: await into.write('data', streamSource(member.standIn(save))) };
   let messages = '';
   const onMessages = (text: string): void => {
     messages = text;
@@ -132,7 +133,8 @@ async function destinationFor(
   const isOnlySource =
     options.volumes === 'none' ||
     volumesOf(set, '').every((volume) => !volume.persistentVolumeClaim || holdsDatabase(container, survey, volume));
-  return destination.prefersZstd && isOnlySource && (await supports(member, 'zstd'))
+  const isFromContainer = !survey?.needsStandIn && !survey?.missing.some(({ name }) => isUnlogged(name));
+  return destination.prefersZstd && isOnlySource && isFromContainer && (await supports(member, 'zstd'))
     ? { ...destination, compression: 'zstd' }
     : destination;
 }
@@ -159,6 +161,8 @@ export async function saveDatabase(context: Context, given: Source, order: SaveO
     let counting: Promise<Contents> | undefined;
     const count = (): Promise<Contents> => (counting ??= finishContents());
     ahead.manifests(manifests);
+    // These rows come first, so that no logged sequence is behind them.
+    const { volatile, missing } = await saveVolatileRows(context, source, survey, write);
     // A count that starts early is awaited below, which throws its error.
     const {
       data,
@@ -169,7 +173,6 @@ export async function saveDatabase(context: Context, given: Source, order: SaveO
     ahead.readBack();
     const contents = await count();
     const log = await finishSpan({ messages, isConsistent: survey?.isConsistent !== false });
-    reportUnsavedRows(context, survey);
     // Copy the other claims after the database, so that the backup has every file that a database row refers to.
     const { volumes, copied } = await copyOtherClaims(context, source, order, into);
     const { file: _, ...written } = data;
@@ -180,10 +183,20 @@ export async function saveDatabase(context: Context, given: Source, order: SaveO
       ...(log && { log }),
       ...written,
       ...files,
+      ...(volatile && { volatile }),
       contents,
       ...(volumes.length > 0 && { volumes }),
       inventory: {
-        ...inventoryOf({ set, pod: leader.pod, container, survey, markers, copied, manifests, ...read }),
+        ...inventoryOf({
+          set,
+          pod: leader.pod,
+          container,
+          survey: survey && { ...survey, missing },
+          markers,
+          copied,
+          manifests,
+          ...read,
+        }),
         claimSizes,
         claimUids,
       },

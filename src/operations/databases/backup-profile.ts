@@ -64,6 +64,11 @@ export interface BackupProfile {
    * Rejects if the service names another member. Returns a warning if the service cannot confirm any leader.
    */
   readonly confirmLeader?: (session: Session, leader: string) => Promise<string | undefined>;
+  /**
+   * Built-in profiles only: prints the survey's `state` row without reading or locking a table. A log run notes that
+   * before it stores its piece, and surveys afterwards.
+   */
+  readonly state?: Command;
   /** Prints the data. */
   readonly save: Command;
   /** Used instead of `save` if a mover (a helper pod that mounts the volumes) can reach the backup store. */
@@ -82,6 +87,13 @@ export interface BackupProfile {
   readonly count?: Command;
   /** Loads the output of `save` onto new volumes, at the `{locations}` that the survey reported. */
   readonly load: Command;
+  /** Built-in profiles only: the least memory limit of a loader, which otherwise has its member's. */
+  readonly loaderMemory?: string;
+  /**
+   * Built-in profiles only: for the `volatile` data of the survey. `save` prints all of it as text, or fails. A line with
+   * the fields `\.` and NAME precedes each object that has data. `load` reads that text after a `recover` without a log.
+   */
+  readonly volatile?: { readonly save: Command; readonly load: Command } | undefined;
   /**
    * True if `load` must run for each member, because the members cannot copy the restored data from the first member.
    * All members then start together. `load` gets two more placeholders: `{members}` has the pod names, and `{token}`

@@ -1,4 +1,5 @@
 import { Readable, Writable } from 'node:stream';
+import { text as textOf } from 'node:stream/consumers';
 import { type Clock, sleep } from '../../base/clock.ts';
 import type { Client } from '../../client/client.ts';
 import type { PodExec } from '../../client/exec.ts';
@@ -6,6 +7,7 @@ import { PODS } from '../../client/resources.ts';
 import type { Context } from '../base/context.ts';
 import type { Pod } from '../base/observed.ts';
 import { isScript } from '../databases/shell/script.ts';
+import { ASKING, lacksRoom, standIn } from '../databases/stand-in.ts';
 import type { Lending } from './lent-shell/lend.ts';
 import { withShell } from './lent-shell/with-shell.ts';
 
@@ -58,7 +60,17 @@ export function memberTransport(
     exec(pod, container, command, ...rest) {
       const place = { namespace: pod.metadata.namespace ?? '', pod: pod.metadata.name ?? '', container };
       const run = (launcher: readonly string[]) => plain.exec(pod, container, [...launcher, ...command], ...rest);
-      return command[0] === 'sh' || command[0] === 'env' ? withShell(context, place, run) : run([]);
+      if (command[0] !== 'sh' && command[0] !== 'env') return run([]);
+      return withShell(context, place, run).catch(async (error: unknown) => {
+        if (!lacksRoom(error)) throw error;
+        const ended = new AbortController();
+        const output = standIn(await run(ASKING), {
+          clock,
+          signal: ended.signal,
+          exec: (words, streams) => client.exec({ ...place, command: words }, streams),
+        });
+        return within(textOf(output), clock, rest[0] ?? queryTimeoutMs).finally(() => ended.abort());
+      });
     },
   };
 }

@@ -36,11 +36,16 @@ export interface Survey {
   readonly settings?: Readonly<Record<string, string>> | undefined;
   /** State that is passed to the profile's `count` command. */
   readonly state: string;
+  /** The container has no room for the database's client, so Perdure's own process must stand in for `save`. */
+  readonly needsStandIn: boolean;
   /** The estimated size of the backup. */
   readonly bytes: number | undefined;
 }
 
 export const isWithin = (path: string, directory: string): boolean => `${path}/`.startsWith(`${directory}/`);
+
+export const stateIn = (rows: readonly (readonly string[])[]): string =>
+  rows.find(([kind]) => kind === 'state')?.[1] ?? '';
 
 /** Runs a profile's `survey`, and finds the volume of each path that it names. */
 export async function surveyOf(member: Member, command: readonly string[], container: Container): Promise<Survey> {
@@ -96,7 +101,8 @@ export async function surveyOf(member: Member, command: readonly string[], conta
     ...(all('setting').length > 0 && {
       settings: Object.fromEntries(all('setting').map(([, name, value = '']) => [name, value])),
     }),
-    state: all('state')[0]?.[1] ?? '',
+    state: stateIn(rows),
+    needsStandIn: all('stand-in').length > 0,
     bytes: Number(all('bytes')[0]?.[1]) || undefined,
   };
 }

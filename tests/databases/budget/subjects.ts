@@ -1,4 +1,8 @@
 // Small servers, and what their own clients do to them. `lock` stays open in its session.
+import { once } from 'node:events';
+import { connect } from 'node:net';
+import { message } from '../../../src/operations/databases/mongodb/backup/oplog.ts';
+import { fromJson } from '../../../src/operations/databases/mongodb/stand-in/extended-json.ts';
 import { mongoImage, mongoPrograms } from '../../rig/databases/mongodb.ts';
 import { mariadbImage } from '../../rig/databases/mysql.ts';
 
@@ -10,9 +14,20 @@ printf '%s;\\n' 'create user if not exists client' 'grant all on *.* to client' 
 exec /usr/sbin/mariadbd "$@" --log-bin=binlog --binlog-format=ROW --socket=/tmp/mysql.sock --pid-file=/tmp/mysql.pid \
   --max-allowed-packet=64M --init-file=/tmp/init.sql`;
 
-const NO_ROOM = 'too little free memory for mongosh';
+/** mongosh takes far longer to evaluate a line than the server takes to answer. */
+function mongoSocket(host: string) {
+  const socket = connect({ host, port: 27017, noDelay: true });
+  return {
+    async ask(): Promise<void> {
+      socket.write(message(fromJson({ ping: 1, $db: 'admin' })));
+      await once(socket, 'data');
+    },
+    end: () => socket.destroy(),
+  };
+}
+
 const MONGOD = {
-  limit: '512Mi',
+  limit: '256Mi',
   hasLog: true,
   images: () => [mongoImage(MONGODB)],
   container: {
@@ -21,6 +36,7 @@ const MONGOD = {
     readinessProbe: listens(27017),
   },
   client: (host: string) => [mongoPrograms(MONGODB)[2], '--quiet', `--host=${host}`],
+  timedClient: mongoSocket,
   ping: "db.hello().ok && 'answ' + 'ered'",
   // The document is the largest that the small cache takes.
   seed: `rs.initiate({ _id: 'rs', members: [{ _id: 0, host: 'localhost' }] }); while (!db.hello().isWritablePrimary) sleep(100)
@@ -72,9 +88,8 @@ EVAL "for i = 1, 500000 do redis.call('XADD', 'events', '*', 'order', i) end" 0`
     write: 'SET order 1',
     lock: 'WATCH order',
   },
-  mongodb: MONGOD,
-  // The server starts in this, but mongosh does not fit beside it.
-  'mongodb-least': { ...MONGOD, limit: '256Mi', refusal: NO_ROOM },
-  // Here mongosh starts, and is ended while it grows.
-  'mongodb-tight': { ...MONGOD, limit: '352Mi', refusal: NO_ROOM },
+  // mongosh does not fit beside this server, or beside its restored copy.
+  mongodb: { ...MONGOD, isRestored: true, excuses: { quota: 'the loader needs 512Mi' } },
+  // Here mongosh and mongodump fit beside the server.
+  'mongodb-roomy': { ...MONGOD, limit: '1Gi' },
 };

@@ -2,7 +2,7 @@
 import { type Context, SILENT } from '../../base/context.ts';
 import { counted } from '../../base/text.ts';
 import { containerFor } from '../../members/index.ts';
-import { surveyOf } from '../../workload/survey.ts';
+import { stateIn, surveyOf } from '../../workload/survey.ts';
 import { memberOf, rowsOf } from '../../workload/transfer/member.ts';
 import { type Backup, sourceBytesOf } from '../format.ts';
 import { logSourceOf } from '../log-source.ts';
@@ -21,6 +21,8 @@ export interface MeasureOptions {
 const SMALL = { rows: 100_000, objects: 200, bytes: 256 * 2 ** 20 };
 
 const BUDGET_MS = 20_000;
+/** How long the log waits for the survey of a profile that has no other way to note the source's state. */
+const HEAD_START_MS = 2000;
 
 /**
  * Whether the database was small when it was last seen: in the `previous` piece, or else in the backup. One that could not
@@ -37,16 +39,21 @@ export function isSmall(base: Backup, previous: Backup | undefined): boolean {
 /** Call it once the piece is stored. A measurement with a marker is at a later place in the log than that piece's end. */
 export type Measure = () => Promise<Measurement>;
 
-/** The state of the source took too long to note, and the user wants the measurement. It needs a piece of its own. */
+/** The state of the source took too long to note, so the measurement needs a piece of its own. */
 export const POSTPONED = 'postponed';
 
 /** Notes the state of the source, with which a later count can tell the rows that the piece must have. */
 async function begin(context: Context, source: Source, valueChecksums: boolean): Promise<Measure> {
   const { set, profile, commands, leader, member } = source;
   const container = containerFor(set, profile, leader.pod.spec.containers)!;
-  const survey = commands.survey === undefined ? null : await surveyOf(member, commands.survey, container);
-  const count = await recordContents(context, source, survey, { valueChecksums });
+  const prepare = async (noted?: string) => {
+    const survey = commands.survey === undefined ? null : await surveyOf(member, commands.survey, container);
+    return recordContents(context, source, survey && { ...survey, state: noted ?? survey.state }, { valueChecksums });
+  };
+  const state = commands.state && stateIn(rowsOf(await member.text(commands.state)));
+  const prepared = state === undefined ? await prepare() : undefined;
   return async () => {
+    const count = prepared ?? (await prepare(state));
     const exact = await commands.log?.measure?.(logSourceOf(member));
     if (exact === undefined) return { contents: await count() };
     return { contents: countedContents(context, rowsOf(exact.counts)), marker: exact.cursor };
@@ -73,10 +80,8 @@ export async function beginMeasuring(
   const measuring = { ...context, ...(!measure && SILENT), signal: AbortSignal.any([context.signal, overdue.signal]) };
   const { set, profile, member } = source;
   const limited = { ...source, member: memberOf(measuring, set, profile, member.name) };
-  const withinBudget = <T>(work: Promise<T>): Promise<T> => {
-    const timer = context.clock.setTimer(BUDGET_MS, () =>
-      overdue.abort(new Error(`it took more than ${BUDGET_MS / 1000} s`)),
-    );
+  const withinBudget = <T>(work: Promise<T>, ms = BUDGET_MS): Promise<T> => {
+    const timer = context.clock.setTimer(ms, () => overdue.abort(new Error(`it took more than ${ms / 1000} s`)));
     return work.finally(() => timer.cancel());
   };
   const warn = (why: string): void =>
@@ -96,9 +101,11 @@ export async function beginMeasuring(
   };
   const checksums = valueChecksums || isCheap || source.commands.log?.isVerbatim === false;
   // A measurement that the user has asked for may take any time, but not while the log waits for it.
+  const afterLog = <T>(work: Promise<T>): Promise<T> => (measure ? work : withinBudget(work));
+  const headStartMs = source.commands.state === undefined ? HEAD_START_MS : BUDGET_MS;
   const beginning = begin(measuring, limited, checksums);
-  return (isLogStored ? beginning : withinBudget(beginning)).then(
-    (finish) => () => (measure ? finish() : withinBudget(finish())).then(reported, failed),
-    (error: Error) => (measure && overdue.signal.aborted ? POSTPONED : async () => failed(error)),
+  return (isLogStored ? afterLog(beginning) : withinBudget(beginning, headStartMs)).then(
+    (finish) => () => afterLog(finish()).then(reported, failed),
+    (error: Error) => (!isLogStored && overdue.signal.aborted ? POSTPONED : async () => failed(error)),
   );
 }

@@ -53,7 +53,7 @@ export async function checkAskedFor(
   // A test gives no client its data, and is how a failed backup is cleared.
   if (test) return reasons.forEach((each) => void context.note(each));
   if (reasons.length > 0) refuseUnlessAccepted(context, 'other-data', reasons.join('; '));
-  if (part === undefined) checkNoVolatileRows(context, backup);
+  if (part === undefined) checkNoVolatileRows(context, backup, pieces.length > 0);
   if (isNamed && failure) context.warn('next-step', `${failure}. Check its data before clients connect`);
   const isAlone = isNamed && at === undefined && part === undefined;
   if (isAlone && (await piecesOfLog(store, backup)).length > 0) context.note(LOG_FOLLOWS);

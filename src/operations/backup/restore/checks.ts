@@ -11,7 +11,7 @@ import { outcomeOfError } from '../proof/check-errors.ts';
 import { allowingDeletions, compareContents, compareReadings, countedIn, type Outcome } from '../proof/contents.ts';
 import { DURABLE_WRITE, outcomeOfWrite, outcomeWithoutWrite } from '../proof/durable-write.ts';
 import type { Check } from '../proof/evidence.ts';
-import { reportLaterRows, reportUntestedRows } from '../volatile-rows.ts';
+import { reportDroppedRows, reportLaterRows, reportUntestedRows } from '../volatile-rows.ts';
 import { restoreAccess } from './driver.ts';
 import { loaderOf, locationsOf } from './load.ts';
 import { protectReplaced } from './record.ts';
@@ -134,6 +134,7 @@ async function placement(
   if (journal.state.logPieces > 0) found.missing = missing;
   if (target.test) reportUntestedRows(context, stored.backup, found.missing ?? []);
   else if (journal.state.logPieces > 0) reportLaterRows(context, stored.backup, survey);
+  if (journal.state.logPieces === 0) reportDroppedRows(context, stored.backup, survey);
   const elsewhere = data.find(({ volume }) => !storage.writable.includes(volume ?? ''));
   if (elsewhere !== undefined) return failed(`the database uses ${elsewhere.path}, which this restore did not fill`);
   const { contents, log } = stored.backup.status;

@@ -1,3 +1,4 @@
+import { quantityValue } from '../../../base/quantity.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import type { Container, Pod, StatefulSet } from '../../base/observed.ts';
 import { backupMethodOf } from '../../databases/backup-methods.ts';
@@ -66,13 +67,25 @@ function ownAlias(set: StatefulSet): object {
   return { ip: '127.0.0.1', hostnames: domains.map((domain) => name + domain) };
 }
 
+function withRoomToLoad(container: Container, profile: Loading['profile']): Container {
+  const { requests, limits } = container.resources ?? {};
+  const needed = backupMethodOf(profile)?.loaderMemory;
+  const hasRoom = !needed || !limits?.memory || quantityValue(limits.memory) >= quantityValue(needed);
+  if (hasRoom) return container;
+  const resources = {
+    requests: { memory: limits.memory, ...requests },
+    limits: { ...limits, memory: needed },
+  };
+  return { ...container, resources } as Container;
+}
+
 /**
  * Builds a copy of the database's container that only waits, so that the restore can run commands in it. The workload's
  * volumes are mounted read-only, except those in `storage.writable`.
  */
 function loaderContainer({ set, profile, storage }: Loading, lendsShell: boolean): Container {
   const { image, imagePullPolicy, env, envFrom, resources, securityContext, workingDir, volumeMounts, volumeDevices } =
-    asMember(set, containerFor(set, profile)!);
+    asMember(set, withRoomToLoad(containerFor(set, profile)!, profile));
   const mounts = (volumeMounts ?? []).flatMap((mount) => {
     if (storage.writable.includes(mount.name)) return mount;
     // Drop mounts inside the data directory. A configuration file that is mounted there is also in the backup, and

@@ -5,6 +5,7 @@ import { unreplayableFrom } from '../history/windows.ts';
 import { compareContents, countedIn } from '../proof/contents.ts';
 import { CheckFailed, LOG_CONTENTS, measuredIn, ofLog } from './checks.ts';
 import { applyLog, loaderOf, locationsOf } from './load.ts';
+import { loadVolatileRows } from './load-volatile.ts';
 import type { DatabaseRun } from './run.ts';
 import type { Recovered } from './state.ts';
 
@@ -65,5 +66,6 @@ export async function recover(run: DatabaseRun): Promise<void> {
       );
     context.warn('next-step', `${message}. Drop it again`);
   }
+  await loadVolatileRows(run);
   await journal.save({ recovered });
 }

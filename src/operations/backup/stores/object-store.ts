@@ -1,6 +1,6 @@
 import { buffer } from 'node:stream/consumers';
 import type { Clock } from '../../../base/clock.ts';
-import { ENTRY, NAME } from '../description.ts';
+import { ENTRY, hasRandomPart, NAME } from '../description.ts';
 import { allPages, type Bucket, ObjectExists } from './bucket.ts';
 import { downloadObject } from './download.ts';
 import { refusesToReplace, reserve } from './reserve.ts';
@@ -111,11 +111,15 @@ export class ObjectStore implements BackupStore {
     return (await this.#bucket.head({ key: this.#key(name, file) })).isArchived === true;
   }
 
-  /** Only a backup's name can be taken twice, because the other names have a random part. */
-  async #needsReserving(name: string): Promise<boolean> {
-    if (!this.#bucket.mayIgnoreConditions || !ENTRY.test(name)) return false;
+  async mayReplace(): Promise<boolean> {
+    if (!this.#bucket.mayIgnoreConditions) return false;
     this.#refusesToReplace ??= await refusesToReplace(this.#bucket, this.#prefix);
     return !this.#refusesToReplace;
+  }
+
+  /** Only a backup's name can be taken twice, because the other names have a random part. */
+  async #needsReserving(name: string): Promise<boolean> {
+    return ENTRY.test(name) && !hasRandomPart(name) && (await this.mayReplace());
   }
 
   async begin(name: string): Promise<Draft> {

@@ -6,13 +6,17 @@ import { isRefusal } from './store.ts';
 /** An empty object beside the entries. It stays, so that the next test takes one request and no right to delete. */
 const PROBE = '.perdure-conditional-write';
 
-/** Whether the bucket refuses to create an object that exists. The first attempt may be the one that creates it. */
+/**
+ * Whether the bucket has shown that it refuses to create an object that exists. The first attempt may be the one that
+ * creates it. A refusal of access shows nothing, because it may concern only this key.
+ */
 export async function refusesToReplace(bucket: Bucket, prefix: string): Promise<boolean> {
   try {
     for (const _ of ['first', 'second']) await bucket.put(`${prefix}${PROBE}`, Buffer.alloc(0), uuid(systemRandom));
     return false;
   } catch (error) {
-    if (error instanceof ObjectExists || isRefusal(error)) return true;
+    if (error instanceof ObjectExists) return true;
+    if (isRefusal(error)) return false;
     throw error;
   }
 }
@@ -20,17 +24,14 @@ export async function refusesToReplace(bucket: Bucket, prefix: string): Promise<
 /**
  * Adds a file with a random name below `directory`, and returns that name. Each writer lists the directory only after it
  * has added its own, so at most one of them finds itself alone.
- * @throws ObjectExists if the directory has any other file
+ * @throws ObjectExists if the directory has any other file, or AccessDenied if it cannot be listed
  */
 export async function reserve(bucket: Bucket, directory: string): Promise<string> {
   const file = `data.file.writer-${nameSuffix(systemRandom)}`;
   const key = `${directory}${file}`;
-  await bucket.put(key, Buffer.alloc(0));
-  // Credentials that may only write cannot see another backup.
-  const keys = await allPages((token) => bucket.keys(directory, token)).catch((error: unknown) => {
-    if (isRefusal(error)) return [];
-    throw error;
-  });
+  // A bucket policy may allow only conditional writes.
+  await bucket.put(key, Buffer.alloc(0), uuid(systemRandom));
+  const keys = await allPages((token) => bucket.keys(directory, token));
   if (keys.every((each) => each === key)) return file;
   // Retention deletes a file that stays, together with the other backup.
   await bucket.delete(key).catch(() => {});

@@ -60,6 +60,8 @@ export interface BackupStore {
   replace(name: string, file: string, text: string): Promise<void>;
   /** Deletes these files, the description first, so that a failure leaves nothing that looks like a backup. */
   remove(name: string, files: readonly string[]): Promise<void>;
+  /** Whether a new file may replace one of the same name. Only a listing then keeps two backups apart. */
+  mayReplace?(): Promise<boolean>;
   /** If true, backups in this store are compressed only on request. */
   readonly prefersPlain?: boolean;
   /** Set if the store is a restic repository, which compresses and encrypts by itself. */

@@ -1,23 +1,26 @@
 import { askAny, type Peer, type Session } from '../driver.ts';
 import { budgeted, FREE_MEMORY } from '../shell/budget.ts';
 import { assign, shell } from '../shell/script.ts';
+import { NO_ROOM } from '../stand-in.ts';
 import type { Answer } from './answer.ts';
-import commands from './commands.js?raw' with { type: 'text' };
-import connect from './connect.js?raw' with { type: 'text' };
 import login from './login.sh?raw' with { type: 'text' };
-import observe from './observe.js?raw' with { type: 'text' };
+import { SCRIPTS, type ScriptName, withConnect } from './scripts.ts';
+import request from './stand-in/request.sh?raw' with { type: 'text' };
 
-/** Defines `mongo_shell`, `$port` and the credentials. */
-export const LOGIN: readonly string[] = budgeted(FREE_MEMORY, login);
+/** Defines `mongo_shell`, `stand_in_below`, `$port` and the credentials. */
+export const LOGIN: readonly string[] = budgeted(FREE_MEMORY, assign('NO_ROOM', NO_ROOM), request, login);
 
-/** Prepends connect.js to a mongosh script, and strips the comments. */
-export const withConnect = (script: string): string => `${connect}${script}`.replace(/^\s*\/\/ .*\n/gm, '');
+/** mongosh takes about 220 MiB, and more while it reads large documents. */
+export const ROOM_MIB = 340;
 
 /** Shell code that runs connect.js and then `script` in mongosh. */
 export const mongosh = (script: string): string => `${assign('script', withConnect(script))}\nmongo_shell "$script"`;
 
-const withRequest = (script: string, request: unknown): readonly string[] =>
-  shell([...LOGIN, 'export PERDURE_REQUEST="$1"', mongosh(script)], JSON.stringify(request));
+/** Shell code that runs a script in mongosh, or leaves it to Perdure's own process if there is no room for that. */
+export const task = (name: ScriptName): string => `stand_in_below ${ROOM_MIB} ${name}\n${mongosh(SCRIPTS[name])}`;
+
+export const withRequest = (name: ScriptName, input: unknown): readonly string[] =>
+  shell([...LOGIN, 'export PERDURE_REQUEST="$1"', task(name)], JSON.stringify(input));
 
 /** An admin command for one member. `host` is the member's name in the replica set configuration. */
 export interface Command {
@@ -32,7 +35,7 @@ export async function run(session: Session, answers: readonly Answer[], list: re
   const from =
     responding.find(({ name }) => answers.some(({ pod, config }) => pod === name && config)) ?? responding[0];
   if (from === undefined) throw new Error('no member responds');
-  await session.exec(from, withRequest(commands, list));
+  await session.exec(from, withRequest('commands', list));
 }
 
 async function askFrom(session: Session, from: Peer, others: readonly Peer[]): Promise<readonly Answer[]> {
@@ -40,7 +43,7 @@ async function askFrom(session: Session, from: Peer, others: readonly Peer[]): P
     const { podIP: ip } = status;
     return ip === undefined ? [] : { pod: name, ip: ip.includes(':') ? `[${ip}]` : ip };
   });
-  return JSON.parse(await session.exec(from, withRequest(observe, [{ pod: from.name }, ...remote])));
+  return JSON.parse(await session.exec(from, withRequest('observe', [{ pod: from.name }, ...remote])));
 }
 
 /**

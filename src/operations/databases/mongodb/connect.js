@@ -2,6 +2,9 @@
 const env = process.env;
 const LOCAL = `127.0.0.1:${env.PERDURE_PORT}`;
 const emit = (text) => print(`perdure:${text}`);
+// Runs a command that returns at once, unless it has to wait for a lock.
+const promptly = (database, command) =>
+  database.runCommand({ ...command, maxTimeMS: 1000 * Number(env.PERDURE_LOCK_SECONDS) });
 
 // Logs in to a shard with the key file that the members use among themselves, and returns whether that succeeded. A key
 // file holds one key or a YAML list of keys, and the server ignores white space in a key.

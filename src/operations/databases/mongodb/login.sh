@@ -43,7 +43,7 @@ secret "${PERDURE_PASSWORD_VARIABLE:-PERDURE_PASSWORD}" PERDURE_PASSWORD MONGO_I
   MONGODB_ROOT_PASSWORD MONGODB_INITIAL_PRIMARY_ROOT_PASSWORD
 password=$secret
 export PERDURE_PORT="${port:=27017}" PERDURE_TLS="$tls" PERDURE_TLS_CA="$ca" PERDURE_TLS_CERT="$certificate"
-export PERDURE_USERNAME="$username" PERDURE_PASSWORD="$password" PERDURE_KEY_FILE="$key_file"
+export PERDURE_LOCK_SECONDS="$lock_seconds" PERDURE_USERNAME="$username" PERDURE_PASSWORD="$password" PERDURE_KEY_FILE="$key_file"
 command -v mongosh >/dev/null || { echo 'the image has no mongosh; MongoDB 5.0 or later is required' >&2; exit 1; }
 has_memory() { [ "$(free_memory)" -ge $(($1 * 1048576)) ]; }
 lacks_memory() { echo "the container has too little free memory for $1. Raise its limit to 300 MiB above what MongoDB uses" >&2; return 1; }

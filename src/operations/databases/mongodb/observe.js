@@ -21,7 +21,7 @@ function progress(admin, first, config) {
   let members = first.members;
   for (const end = Date.now() + CATCH_UP_MS; members.some(isAwaited) && Date.now() < end; ) {
     sleep(100);
-    members = admin.runCommand({ replSetGetStatus: 1 }).members;
+    members = promptly(admin, { replSetGetStatus: 1 }).members;
   }
   return members.map((member) => ({
     host: member.name,
@@ -33,8 +33,8 @@ function progress(admin, first, config) {
 
 function writeLock(admin) {
   try {
-    if (admin.runCommand({ currentOp: 1, opid: -1 }).fsyncLock) return { lock: 'db.fsyncLock()' };
-    const mode = admin.runCommand({ serverStatus: 1 }).repl?.userWriteBlockMode;
+    if (promptly(admin, { currentOp: 1, opid: -1 }).fsyncLock) return { lock: 'db.fsyncLock()' };
+    const mode = promptly(admin, { serverStatus: 1 }).repl?.userWriteBlockMode;
     return { lock: mode === USER_WRITES_BLOCKED ? 'setUserWriteBlockMode' : null };
   } catch (error) {
     return { lockError: error.message };
@@ -98,7 +98,7 @@ function service(admin) {
 // migrations and transactions need a majority.
 function defaultConcern(admin) {
   try {
-    const { defaultWriteConcern, defaultWriteConcernSource } = admin.runCommand({ getDefaultRWConcern: 1 });
+    const { defaultWriteConcern, defaultWriteConcernSource } = promptly(admin, { getDefaultRWConcern: 1 });
     return { defaultW: defaultWriteConcern?.w, isDefaultImplicit: defaultWriteConcernSource === 'implicit' };
   } catch (error) {
     if (error.code !== NOT_ON_SHARDS) throw error;
@@ -109,13 +109,13 @@ function defaultConcern(admin) {
 function describe(admin, hello, answer) {
   if (hello.msg === 'isdbgrid') return { state: 'MONGOS' };
   try {
-    answer.version = admin.runCommand({ buildInfo: 1 }).version;
+    answer.version = promptly(admin, { buildInfo: 1 }).version;
   } catch (error) {
     if (!hello.arbiterOnly) throw error;
   }
   if (hello.arbiterOnly) return { state: 'ARBITER' };
   try {
-    answer.compatibility = admin.runCommand({
+    answer.compatibility = promptly(admin, {
       getParameter: 1,
       featureCompatibilityVersion: 1,
     }).featureCompatibilityVersion;
@@ -127,14 +127,14 @@ function describe(admin, hello, answer) {
   if (hello.isreplicaset) return { state: 'REMOVED' };
   let status;
   try {
-    status = admin.runCommand({ replSetGetStatus: 1 });
+    status = promptly(admin, { replSetGetStatus: 1 });
   } catch (error) {
     if (NOT_A_MEMBER.includes(error.code)) return { state: 'REMOVED' };
     if (error.code !== NO_REPLICATION) throw error;
-    const { storage } = admin.runCommand({ getCmdLineOpts: 1 }).parsed;
+    const { storage } = promptly(admin, { getCmdLineOpts: 1 }).parsed;
     return { state: 'STANDALONE', directory: storage?.dbPath ?? '/data/db', ...writeLock(admin) };
   }
-  const { config, commitmentStatus } = admin.runCommand({
+  const { config, commitmentStatus } = promptly(admin, {
     replSetGetConfig: 1,
     commitmentStatus: status.myState === 1,
   });

@@ -8,7 +8,7 @@ secret "${PERDURE_PASSWORD_VARIABLE:-PERDURE_PASSWORD}" PERDURE_PASSWORD MARIADB
   MARIADB_MASTER_ROOT_PASSWORD MYSQL_MASTER_ROOT_PASSWORD MYSQL_PWD
 # If a password was found above, tell the client to ignore option files such as ~/.my.cnf. A password in such a file
 # would override MYSQL_PWD.
-defaults=${secret:+--no-defaults} socket='' tls=''
+defaults=${secret:+--no-defaults} socket='' tls='' launcher=''
 export MYSQL_PWD="$secret"
 if [ -z "${PERDURE_PORT:-}${PERDURE_TLS:-}" ] && [ -r /proc/net/unix ]; then
   while read -r _ _ _ flags _ _ _ path; do
@@ -38,7 +38,7 @@ connect() {
   else set -- --host=127.0.0.1 --protocol=tcp --port="$port" ${ca:+--ssl-ca="$ca"} \
     ${PERDURE_TLS_CERT:+--ssl-cert="$PERDURE_TLS_CERT"} ${PERDURE_TLS_KEY:+--ssl-key="$PERDURE_TLS_KEY"} "$@"; fi
   # shellcheck disable=SC2086
-  "$program" $defaults $tls --user="$username" --loose-default-character-set=utf8mb4 "$@"
+  $launcher "$program" $defaults $tls --user="$username" --loose-default-character-set=utf8mb4 "$@"
 }
 session_limits="SET sql_select_limit = 18446744073709551615, lock_wait_timeout = $lock_seconds, innodb_lock_wait_timeout = $lock_seconds"
 sql() { connect "$client" --connect-timeout=3 --init-command="$session_limits" --batch --skip-column-names "$@"; }

@@ -58,6 +58,8 @@ export const patroni: DataProfile = {
   },
   backup: {
     ...postgresqlBackup,
+    // Patroni starts a restored member as a standby, which empties its unlogged tables.
+    volatile: undefined,
     // If this variable is unset, Patroni uses the namespace "default" instead of the pod's namespace.
     namespaceVariable: 'PATRONI_KUBERNETES_NAMESPACE',
     stateAnnotations: ['initialize', 'config', 'leader', 'optime', 'acquireTime', 'sync_standby', 'member'],

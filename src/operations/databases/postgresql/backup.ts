@@ -16,6 +16,8 @@ import { CONVENTIONS } from './images.ts';
 import keepWalSql from './keep-wal.sql?raw' with { type: 'text' };
 import limitWal from './limit-wal.sh?raw' with { type: 'text' };
 import load from './load.sh?raw' with { type: 'text' };
+import loadUnlogged from './load-unlogged.sh?raw' with { type: 'text' };
+import loadUnloggedSql from './load-unlogged.sql?raw' with { type: 'text' };
 import loadWal from './load-wal.sh?raw' with { type: 'text' };
 import { LOGIN } from './login.ts';
 import { READ_LOGINS, WRITE_LOGINS } from './logins.ts';
@@ -29,9 +31,11 @@ import repmgr from './repmgr.sh?raw' with { type: 'text' };
 import repmgrSql from './repmgr.sql?raw' with { type: 'text' };
 import save from './save.sh?raw' with { type: 'text' };
 import saveSql from './save.sql?raw' with { type: 'text' };
+import saveUnloggedSql from './save-unlogged.sql?raw' with { type: 'text' };
 import saveWal from './save-wal.sh?raw' with { type: 'text' };
 import schemasSql from './schemas.sql?raw' with { type: 'text' };
 import singleUser from './single-user.sh?raw' with { type: 'text' };
+import smallRowsSql from './small-rows.sql?raw' with { type: 'text' };
 import source from './source.sh?raw' with { type: 'text' };
 import startSql from './start-backup.sql?raw' with { type: 'text' };
 import stopSql from './stop-backup.sql?raw' with { type: 'text' };
@@ -99,6 +103,15 @@ const recovery = (action: 'promote' | 'shutdown'): readonly string[] =>
 const onRoles = (...scripts: readonly string[]): readonly string[] =>
   onFiles([programs, CONVENTIONS, singleUser, changeRoles, ...scripts], '', '', '{settings}');
 
+const withSmallRows = (sql: string): string => sql.replace('@small@', () => `\n${smallRowsSql}`);
+
+/** Before PostgreSQL 13, the member's own server recovers the files, which would empty the loaded tables. */
+const SAVE_UNLOGGED = `[ "\${major%%.*}" -ge 13 ] || { echo 'that needs PostgreSQL 13 or later' >&2; exit 1; }
+{ errors=$(in_each_database run_sql "$UNLOGGED_SQL" 2>&1 >&3) && exit; } 3>&1
+case $errors in *'division by zero'*) errors='a row is larger than 4 MiB, or refers to a logged table' ;; esac
+printf '%s\\n' "$errors" >&2
+exit 1`;
+
 const login = (password: string, user: string, defaultUser: string) => ({
   passwords: [password],
   users: [user],
@@ -114,7 +127,12 @@ export const postgresqlBackup: BackupProfile = {
     assign('DATABASE_SQL', surveyDatabaseSql),
     survey,
   ]),
+  state: inServer([`sql -d postgres -c "select 'state', txid_current_snapshot()"`]),
   save: inServer([inBackupMode(saveSql), COPY, save]),
+  volatile: {
+    save: inServer([assign('UNLOGGED_SQL', withSmallRows(saveUnloggedSql)), SAVE_UNLOGGED]),
+    load: onRoles(assign('UNLOGGED_SQL', loadUnloggedSql), loadUnlogged),
+  },
   files: {
     hold: shell([KEEP_INPUT, ROWS, ...LOGIN, source, inBackupMode(holdSql), 'keeping_wal']),
     rest: inServer([COPY, 'sh -c "$PERDURE_COPY" sh rest "$1"'], '{state}'),
@@ -123,7 +141,12 @@ export const postgresqlBackup: BackupProfile = {
     excludeNames: ['pgsql_tmp*', 'pg_internal.init*'],
   },
   count: inServer(
-    ['STATE=$1 CHECKSUMS=$2', CONVENTIONS, assign('COUNT_SQL', strictPagesSql + schemasSql + countSql), count],
+    [
+      'STATE=$1 CHECKSUMS=$2',
+      CONVENTIONS,
+      assign('COUNT_SQL', strictPagesSql + schemasSql + withSmallRows(countSql)),
+      count,
+    ],
     '{state}',
     '{checksums}',
   ),

@@ -1,4 +1,5 @@
 # shellcheck shell=sh disable=SC2154
+unhex() { for byte in $(printf %s "$1" | sed 's/../& /g'); do printf '%b' "\\0$(printf %o "0x$byte")"; done; }
 # change_roles SQL OPTION...: runs SQL on the recovered files, in $database or template1, and sets $said to the server's
 # messages. An error does not quote the SQL, because it has passwords.
 database=

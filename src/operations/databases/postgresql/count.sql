@@ -1,7 +1,7 @@
 -- Counts the rows that a restore must contain. This script runs after the backup has copied the data.
 -- The variable :before holds a transaction snapshot taken before the copy began. If a row is older than that snapshot
 -- and is still visible, it existed during the whole copy. It must then be in the backup, despite concurrent writes.
-set lock_timeout = '5s';
+set lock_timeout = :lock_ms;
 select case :'before' when '' then 'true' else format(
   '(age(%%1$s.xmin) not between 0 and age(%L::xid) or txid_current_snapshot()::text = %L)',
   nullif(split_part(:'before', ':', 1), '')::bigint % 4294967296, :'before') end as old \gset
@@ -24,18 +24,15 @@ select case :'checksums' when 'true' then format('case when not exists (select f
     and bool_and(%%2$s) is not false
   then coalesce(sum(hashtextextended(row(t.*)::text collate "C", 0::bigint)) filter (where %%2$s and %s), 0) end',
   format(:'old', 'e'), :'composites', format(:'old', 'a'), :'before', format(:'old', 't')) else 'null' end as checksum \gset
--- Only strings tell their size without being read. Other values are taken to be compressed as much as is possible.
-select case when current_setting('server_version_num')::int < 140000 then '90'
-  else 'case pg_column_compression(t.%1$I) when ''pglz'' then 90 when ''lz4'' then 255 else 1 end' end as ratio \gset
 -- Each table is first listed as unread, and a later row replaces that. A table with index expressions gets a second
 -- attempt with the search path of schemas.sql. That path cannot come first, because it changes the text of reg* values.
--- Each table that cannot be read halves the wait for a lock, so that all waits together take about ten seconds.
 set perdure.counted = '';
 set perdure.reading = '';
+select $$select greatest(1, setting::int / case current_setting('perdure.reading') when current_setting('perdure.counted') then 1 else 2 end)
+  from pg_settings where name = 'lock_timeout'$$ as lock_ms_left \gset
 select format('select %L, ''-'', 0, ''unread''', name),
-  format('do $$ begin if current_setting(''perdure.reading'') <> current_setting(''perdure.counted'') then
-    perform set_config(''lock_timeout'', greatest(1, setting::int / 2)::text, false) from pg_settings where name = ''lock_timeout''; end if;
-    perform set_config(''perdure.reading'', %L, false); end $$', relation::oid),
+  format('do $$ begin perform set_config(''lock_timeout'', (%s)::text, false); perform set_config(''perdure.reading'', %L, false); end $$',
+    :'lock_ms_left', relation::oid),
   format('set perdure.counted = %L; %s', relation::oid, counting),
   case when exists (select from pg_index where indrelid = relation and (indexprs is not null or indpred is not null))
     or exists (select from pg_statistic_ext where stxrelid = relation)
@@ -45,11 +42,9 @@ from unnest(:'tables'::regclass[]) relation join pg_class c on c.oid = relation,
   regexp_replace(format('%I.%s', current_database(), relation), '[[:cntrl:]]', '?', 'g') name,
   -- A failover manager's tables change in a restored server, even without clients.
   lateral (select relation::text = any (:'managed'::text[]) as managed) m,
-  lateral (select coalesce(string_agg(format(case when atttypid = any ('{text,varchar,bpchar,bytea}'::regtype[])
-      then 'coalesce(octet_length(t.%1$I)::bigint, 0)' else 'coalesce(pg_column_size(t.%1$I)::bigint * ' || :'ratio' || ', 0)' end, attname), ' + '), '0')
-      || ' <= 4194304' as small
-    from pg_attribute where attrelid = relation and attnum > 0 and attlen = -1 and not attisdropped) s,
+  lateral (@small@) s,
   format('select %L, count(*), count(*) filter (where %s), case txid_current_snapshot()::text when %L then ''exact'' end, %s from only %s t',
     name, format(:'old', 't'),
     case when not managed then :'before' end,
     case when managed then 'null' else format(:'checksum', relation::oid, small) end, relation) counting \gexec
+:lock_ms_left;

@@ -4,7 +4,6 @@
 read -r others
 input=$(cat)
 [ "${major%%.*}" -ge 13 ] || exit 0
-unhex() { for byte in $(printf %s "$1" | sed 's/../& /g'); do printf '%b' "\\0$(printf %o "0x$byte")"; done; }
 # with_rows PATTERN SQL: prints the statements that put the matching rows into the table `given`, and then run SQL.
 with_rows() {
   rows=$(printf '%s\n' "$input" | LC_ALL=C grep -E "$1" | LC_ALL=C grep -x "[0-9A-Za-z,/* $tab-]*" || :)

@@ -2,10 +2,12 @@ import { Writable } from 'node:stream';
 import type { ExecRequest } from '../../../client/exec.ts';
 import { type Context, unlessCancelled } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';
+import { ASKING, lacksRoom, standIn } from '../../databases/stand-in.ts';
 import { commandIn, containerFor, credentialsIn, type DataProfile } from '../../members/index.ts';
 import { knownLauncher, withShell } from '../../members/lent-shell/with-shell.ts';
 import { checkHelpers } from '../pods/lost.ts';
 import { Dialog } from './dialog.ts';
+import { receive } from './receive.ts';
 import { type Secrets, type Streams, type Transferred, transfer } from './transfer.ts';
 
 /** The values that replace placeholder arguments such as `{from}`. */
@@ -24,6 +26,8 @@ export interface Member {
   run(command: readonly string[], values?: Values, streams?: Streams): Promise<Transferred>;
   /** Runs a command, and returns its output. */
   text(command: readonly string[], values?: Values): Promise<string>;
+  /** Yields what a command would print, from Perdure's own process. `run` and `text` fall back on this by themselves. */
+  standIn(command: readonly string[], values?: Values): AsyncIterable<Buffer>;
   /** The JSON object that a command prints. */
   json(command: readonly string[], values?: Values): Promise<Record<string, unknown>>;
   /** Starts a command that keeps running until its dialog is closed. */
@@ -86,8 +90,18 @@ export function containerAt(
       watched(context, place, (within) => transfer(within, { ...place, command, launcher }, streams, secrets));
     // Input can be read only once, so such a command gets one try.
     const running = streams.input ? start(knownLauncher(context.client, place)) : withShell(context, place, start);
-    return running.catch(failed);
+    const isRepeatable = streams.input === undefined && streams.filter === undefined && words[1] !== ASKING[1];
+    return running.catch((error: unknown) =>
+      isRepeatable && lacksRoom(error) ? receive(context, outside(words, values), streams.output) : failed(error),
+    );
   };
+  async function* outside(words: readonly string[], values?: Values): AsyncGenerator<Buffer> {
+    yield* standIn(await text([...ASKING, ...words], values), {
+      clock: context.clock,
+      signal: context.signal,
+      exec: (command, streams) => context.client.exec({ ...place, command }, streams),
+    });
+  }
   const open: Member['open'] = async (words, values = {}) => {
     const { command, secrets } = await prepare(filled(words, values));
     return new Dialog(context, { ...place, command, launcher: knownLauncher(context.client, place) }, secrets);
@@ -112,7 +126,7 @@ export function containerAt(
   };
   const watch: Member['watch'] = (work) =>
     context.watchHelper?.(place, (stall) => unlessCancelled(stall, work)) ?? work;
-  return { name: place.pod, place, run, text, json, open, watch, failed };
+  return { name: place.pod, place, run, text, standIn: outside, json, open, watch, failed };
 }
 
 /** Like `containerAt`, for a pod that this operation has created. */

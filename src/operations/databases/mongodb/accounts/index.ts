@@ -1,6 +1,5 @@
 import { type AccountDriver, prefixed } from '../../account-driver.ts';
-import { LOGIN, mongosh } from '../client.ts';
-import VERBS from './verbs.js?raw' with { type: 'text' };
+import { LOGIN, task } from '../client.ts';
 
 const mongo = prefixed('MONGO_INITDB', 'MONGODB_INITDB', 'MONGODB', 'MONGODB_INITIAL_PRIMARY');
 
@@ -17,7 +16,7 @@ export const mongodbAccounts: AccountDriver = {
     ...LOGIN,
     'case $arguments$configured in *shardsvr* | *configsvr*) export sharded=true ;; esac',
     'export verb account old new PERDURE_PASSWORD=',
-    mongosh(VERBS),
+    task('accounts'),
   ],
   overlap: 'none',
   logins: { replication: /^\w*REPL/, client: /\bmongo(sh)?\s/ },

@@ -31,24 +31,25 @@ function sizeOf(type: number, rest: Buffer): number {
     case 0x03: // document
     case 0x04: // array
       return rest.readUInt32LE();
+    case 0x0b: // regular expression
+      return rest.indexOf(0, rest.indexOf(0) + 1) + 1;
     case 0x02: // string
+    case 0x0d: // code
+    case 0x0e: // symbol
       return 4 + rest.readUInt32LE();
     case 0x05: // binary
       return 5 + rest.readUInt32LE();
     default:
-      throw new Error(`an oplog entry has a field of the unexpected BSON type ${type}`);
+      throw new Error(`a document has a field of the unexpected BSON type ${type}`);
   }
 }
 
-/**
- * Splits a document into its fields. Use this function only for documents that the server generates, because it
- * supports only the BSON types that occur in those.
- */
+/** Splits a document into its fields. @throws Error for the deprecated types DBPointer and code with scope */
 export function fieldsOf(bytes: Buffer): Fields {
   const fields = new Map<string, Value>();
   for (let at = 4; at < bytes.length - 1; ) {
     const [type, start] = [bytes.readUInt8(at), bytes.indexOf(0, at + 1) + 1];
-    if (start === 0) throw new Error('an oplog entry is damaged');
+    if (start === 0) throw new Error('a document is damaged');
     const end = start + sizeOf(type, bytes.subarray(start));
     fields.set(bytes.toString('utf8', at + 1, start - 1), { type, bytes: bytes.subarray(start, end) });
     at = end;

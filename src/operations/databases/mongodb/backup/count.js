@@ -43,7 +43,7 @@ function changesInOplog() {
 
 function changesInCounters() {
   // A statement updates the document counters only when it ends, so running writes are checked too.
-  const isWriting = admin.runCommand({ currentOp: 1, op: { $in: ['insert', 'update', 'remove'] } }).inprog.length > 0;
+  const isWriting = promptly(admin, { currentOp: 1, op: { $in: ['insert', 'update', 'remove'] } }).inprog.length > 0;
   const now = counters();
   if (now.epoch !== before.epoch || now.uptime < before.uptime) return () => Infinity;
   const isIdle = !isWriting && now.added === before.added && now.changed === before.changed;

@@ -9,7 +9,7 @@ const oplogEnd = (direction) => oplog.find({}, { ts: 1 }).sort({ $natural: direc
 // collection that stores its data.
 function collections() {
   const all = [];
-  for (const { name } of admin.runCommand({ listDatabases: 1, nameOnly: true }).databases) {
+  for (const { name } of promptly(admin, { listDatabases: 1, nameOnly: true }).databases) {
     if (name === 'local' || name === 'config') continue;
     const database = admin.getSiblingDB(name);
     for (const info of database.getCollectionInfos({ type: 'collection' }))
@@ -27,7 +27,7 @@ function collections() {
 // Reads the activity counters of a standalone server. Operations that may have added documents are counted separately
 // from operations that may have changed, moved or removed documents.
 function counters() {
-  const { metrics, opcounters, pid, uptimeMillis } = admin.runCommand({ serverStatus: 1 });
+  const { metrics, opcounters, pid, uptimeMillis } = promptly(admin, { serverStatus: 1 });
   const calls = (name) => Number(metrics.commands[name]?.total ?? 0);
   return {
     added:

@@ -1,28 +1,17 @@
 import type { BackupProfile } from '../../backup-profile.ts';
 import { assign, shell } from '../../shell/script.ts';
-import { LOGIN, withConnect } from '../client.ts';
+import { LOGIN, ROOM_MIB } from '../client.ts';
+import { SCRIPTS, withConnect } from '../scripts.ts';
 import adoptPassword from './adopt-password.sh?raw' with { type: 'text' };
-import count from './count.js?raw' with { type: 'text' };
 import dump from './dump.sh?raw' with { type: 'text' };
-import durableWrite from './durable-write.js?raw' with { type: 'text' };
-import header from './header.js?raw' with { type: 'text' };
 import helpers from './helpers.js?raw' with { type: 'text' };
 import stages from './load.js?raw' with { type: 'text' };
 import load from './load.sh?raw' with { type: 'text' };
 import { oplog } from './log.ts';
-import readLogins from './read-logins.js?raw' with { type: 'text' };
 import save from './save.sh?raw' with { type: 'text' };
 import { inServer, onFiles } from './scripts.ts';
-import survey from './survey.js?raw' with { type: 'text' };
 import setLogins from './write-logins.js?raw' with { type: 'text' };
 import writeLogins from './write-logins.sh?raw' with { type: 'text' };
-
-const VALIDATE = `const all = collections();
-for (const { name, collection } of all) {
-  const { valid, errors } = collection.validate();
-  if (!valid) throw new Error(name + ' is invalid: ' + errors.join('; '));
-}
-row(...(all.length === 0 ? ['skipped', 'there are no collections'] : ['detail', 'collections validated with their indexes: ' + all.length]));`;
 
 /**
  * Selects the database for the user's query. `query` below then evaluates the query as a mongosh expression. If the
@@ -33,10 +22,14 @@ const QUERY = `db = admin.getSiblingDB(env.PERDURE_DATABASE || 'test');`;
 const SET_PASSWORD = `const { admin } = open(LOCAL);
 if (admin.runCommand({ usersInfo: env.account }).users.length > 0) admin.runCommand({ updateUser: env.account, pwd: env.new });`;
 
+/** The survey decides where the dump runs. This margin lets the free memory change a little afterwards. */
+const MARGIN_MIB = 60;
+
 const DUMP = shell([
   ...LOGIN,
+  `stand_in_below ${ROOM_MIB - MARGIN_MIB} dump`,
   'set -e',
-  assign('script', withConnect(helpers + header)),
+  assign('script', withConnect(SCRIPTS.header)),
   'header=$(mongo_shell "$script")',
   dump,
   save,
@@ -48,19 +41,22 @@ export const mongodbBackup: BackupProfile = {
   // mongodump copies each document's BSON unchanged. It also records a CRC per collection, and mongorestore verifies
   // those CRCs.
   verbatim: true,
-  survey: inServer(survey),
+  survey: inServer('survey'),
+  state: inServer('survey'),
   save: DUMP,
-  count: inServer(count, '{state}', '{checksums}'),
+  count: inServer('count', '{state}', '{checksums}'),
   load: onFiles('load', [assign('stage', withConnect(stages)), load]),
+  // A server, mongosh and mongorestore run there side by side.
+  loaderMemory: '512Mi',
   adoptPassword: onFiles('password', [assign('script', withConnect(SET_PASSWORD)), adoptPassword]),
   logins: {
-    read: inServer(readLogins),
+    read: inServer('readLogins'),
     write: onFiles('password', [assign('script', withConnect(setLogins)), writeLogins]),
   },
   log: oplog,
   read: DUMP,
-  checks: [{ name: 'validate', stage: 'server', command: inServer(VALIDATE) }],
-  durableWrite: inServer(durableWrite),
+  checks: [{ name: 'validate', stage: 'server', command: inServer('validate') }],
+  durableWrite: inServer('durableWrite'),
   query: shell(
     [
       ...LOGIN,

@@ -6,10 +6,10 @@ const isBefore = (a, b) => a.t < b.t || (a.t === b.t && a.i < b.i);
 
 function end() {
   if (!hello.setName) return { unavailable: 'has no oplog. Run it as a replica set, which may have one member' };
-  if (admin.runCommand({ getCmdLineOpts: 1 }).parsed.sharding)
+  if (promptly(admin, { getCmdLineOpts: 1 }).parsed.sharding)
     return { unavailable: 'is only a part of a sharded cluster' };
   const time = hello.localTime.toISOString();
-  let status = admin.runCommand({ replSetGetStatus: 1 });
+  let status = promptly(admin, { replSetGetStatus: 1 });
   const { ts, t: term } = status.optimes.appliedOpTime;
   // Before archiving, wait until a majority of the members has the last entry, so that it cannot be rolled back.
   const deadline = Date.now() + MAJORITY_MS;
@@ -17,7 +17,7 @@ function end() {
     if (Date.now() > deadline)
       throw new Error('its latest writes have not reached a majority, so they could be rolled back');
     sleep(100);
-    status = admin.runCommand({ replSetGetStatus: 1 });
+    status = promptly(admin, { replSetGetStatus: 1 });
   }
   if (status.myState !== 1 || Number(status.term) !== Number(term)) throw new Error('the primary has changed');
   const diverged = [];
@@ -26,7 +26,7 @@ function end() {
     const entry = oplog.findOne({ ts: Timestamp({ t, i }) }, { t: 1 });
     if (entry ? Number(entry.t) !== wanted : !isBefore({ t, i }, oplogEnd(1))) diverged.push(cursor);
   }
-  const database = admin.runCommand({ replSetGetConfig: 1 }).config.settings.replicaSetId.toHexString();
+  const database = promptly(admin, { replSetGetConfig: 1 }).config.settings.replicaSetId.toHexString();
   return {
     database,
     time,

@@ -2,12 +2,10 @@
 import { parseTime } from '../../../../base/time.ts';
 import { LogBroken, type LogDriver, type LogEnd } from '../../log-driver.ts';
 import { assign, shell } from '../../shell/script.ts';
-import { LOGIN, mongosh } from '../client.ts';
+import { LOGIN, mongosh, ROOM_MIB } from '../client.ts';
+import { SCRIPTS } from '../scripts.ts';
 import { fieldsOf } from './bson.ts';
-import count from './count.js?raw' with { type: 'text' };
 import dump from './dump.sh?raw' with { type: 'text' };
-import helpers from './helpers.js?raw' with { type: 'text' };
-import logEnd from './log-end.js?raw' with { type: 'text' };
 import { changesIn, changesOf, endOfDump, entriesIn, messagesOf, numberIn } from './oplog.ts';
 import replay from './replay.js?raw' with { type: 'text' };
 import { inServer, onFiles } from './scripts.ts';
@@ -22,10 +20,14 @@ const REPLAY = onFiles('replay', [
   `export PERDURE_REQUEST='' PERDURE_CHECKSUMS=true ${assign('PERDURE_REPLAY', `${replay}return replay;`)}`,
   // The log is streamed, so it needs no room in the pod. mongosh gets no stdin, so it reads descriptor 7.
   `start; exec 7<&0 >${RESULT}`,
-  mongosh(`${helpers}${count}
+  mongosh(`${SCRIPTS.count}
     new Function(env.PERDURE_REPLAY)()(require, 7, Number(env.PERDURE_PORT)).then(() => emit('replayed'))`),
   'stop; sync',
 ]);
+
+const READ = `verb=$1 PERDURE_REQUEST=$2
+stand_in_below ${ROOM_MIB} oplog
+dump "$1" --db=local --collection=oplog.rs --query="$2" --out=-`;
 
 function placeOf(cursor: string) {
   const [t = 0, i = 0, term = 0] = cursor.split(':').map(Number);
@@ -65,14 +67,13 @@ type Printed = (Omit<LogEnd, 'read'> & { readonly login: string }) | { readonly 
 
 export const oplog: LogDriver = {
   async end(source, earlier, purpose) {
-    const end: Printed = JSON.parse(await source.text(inServer(logEnd, JSON.stringify({ earlier, purpose }))));
+    const end: Printed = JSON.parse(await source.text(inServer('logEnd', JSON.stringify({ earlier, purpose }))));
     if ('unavailable' in end) return end;
     return {
       ...end,
       read(from) {
         const query = JSON.stringify({ ts: { $gte: placeOf(from).json, $lte: placeOf(end.cursor).json } });
-        const script = 'dump "$1" --db=local --collection=oplog.rs --query="$2" --out=-';
-        return pieceOf(source.stream(shell([...LOGIN, dump, script], end.login, query)), from, end.cursor);
+        return pieceOf(source.stream(shell([...LOGIN, dump, READ], end.login, query)), from, end.cursor);
       },
     };
   },

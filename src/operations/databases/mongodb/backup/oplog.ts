@@ -146,14 +146,15 @@ export async function* changesIn(
 }
 
 const OP_MSG = 2013;
+export const MESSAGE_HEADER_BYTES = 21;
 const BATCH = { bytes: 1024 * 1024, writes: 1000 };
 
 /**
  * Wraps a command in an OP_MSG message. The header holds the length, two IDs and the opcode. After the header come the
  * flags, and one byte for the kind of the message's only section.
  */
-const message = ({ bytes }: Value): Buffer =>
-  Buffer.concat([...[21 + bytes.length, 0, 0, OP_MSG, 0].map(int32), Buffer.of(0), bytes]);
+export const message = ({ bytes }: Value): Buffer =>
+  Buffer.concat([...[MESSAGE_HEADER_BYTES + bytes.length, 0, 0, OP_MSG, 0].map(int32), Buffer.of(0), bytes]);
 
 /** Encodes the changes as wire protocol messages, which replay.js sends. */
 export async function* messagesOf(changes: AsyncIterable<Change>): AsyncGenerator<Buffer> {

@@ -1,14 +1,14 @@
 import { ROWS, shell } from '../../shell/script.ts';
-import { LOGIN, mongosh } from '../client.ts';
-import helpers from './helpers.js?raw' with { type: 'text' };
+import { LOGIN, task } from '../client.ts';
+import type { ScriptName } from '../scripts.ts';
 import temporaryServer from './temporary-server.sh?raw' with { type: 'text' };
 
 /**
  * Builds a command that runs a mongosh script in the server's container. The script receives `args` in the environment
  * variables PERDURE_REQUEST and PERDURE_CHECKSUMS.
  */
-export const inServer = (script: string, ...args: readonly string[]): readonly string[] =>
-  shell([...LOGIN, 'export PERDURE_REQUEST="$1" PERDURE_CHECKSUMS="$2"', mongosh(helpers + script)], ...args);
+export const inServer = (name: ScriptName, ...args: readonly string[]): readonly string[] =>
+  shell([...LOGIN, 'export PERDURE_REQUEST="$1" PERDURE_CHECKSUMS="$2"', task(name)], ...args);
 
 /** Builds a command that runs on the restored files. */
 export const onFiles = (step: 'load' | 'replay' | 'password', scripts: readonly string[]): readonly string[] =>

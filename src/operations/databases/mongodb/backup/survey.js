@@ -1,4 +1,4 @@
-const { parsed } = admin.runCommand({ getCmdLineOpts: 1 });
+const { parsed } = promptly(admin, { getCmdLineOpts: 1 });
 if (parsed.sharding)
   throw new Error('cannot back up a part of a sharded cluster: it would not be consistent with the other parts');
 row('data', 'dbpath', parsed.storage?.dbPath ?? '/data/db');
@@ -12,4 +12,5 @@ if (!hello.setName)
     'a single point in time',
     'a standalone server has no oplog, so writes during the copy may be saved in part',
   );
+if (env.PERDURE_STAND_IN) row('stand-in');
 row('state', EJSON.stringify(hello.setName ? oplogEnd(-1) : counters()));

@@ -1,8 +1,7 @@
 import type { Versions } from '../../database.ts';
-import { shell } from '../../shell/script.ts';
 import { PATIENT } from '../../upgrade-driver.ts';
 import { compare, range } from '../../upgrade-paths.ts';
-import { askAll, LOGIN, mongosh } from '../client.ts';
+import { askAll, withRequest } from '../client.ts';
 
 export const mongodbVersions: Versions = {
   majors: [6, 8],
@@ -22,11 +21,7 @@ export const mongodbVersions: Versions = {
         const primary = session.members.find(({ name }) => name === pod);
         if (primary === undefined) throw new Error('no member is the primary');
         const command = { setFeatureCompatibilityVersion: series, ...(compare(series, '7') >= 0 && { confirm: true }) };
-        await session.exec(
-          primary,
-          shell([...LOGIN, mongosh(`open(LOCAL).admin.runCommand(${JSON.stringify(command)});`)]),
-          PATIENT,
-        );
+        await session.exec(primary, withRequest('commands', [{ command }]), PATIENT);
       },
     },
   },

@@ -10,14 +10,15 @@ if [ -n "$1" ]; then
   activity
   [ "$rows $updates $renames" = "$1" ] || values=0
 elif [ -z "$2" ]; then values=0; fi
+# A table gets no checksum unless its values are known to fit into the container.
 # The checksum is a sum over the rows, so their order does not matter. Adding 0e0 makes a FLOAT print all its digits.
 # MySQL reads a count from the table's header only if the query needs no scan, so that count is a subquery.
 claimed="CONCAT('(SELECT COUNT(*) FROM ', CONVERT(UNHEX(id) USING utf8mb4), ')')"
 queries=$(sql --raw -e "$session
   SELECT CONCAT('SELECT CONVERT(0x', MIN(HEX($table)), ' USING utf8mb4), ',
-    IF(MIN(engine IN ('MyISAM', 'Aria')), CONCAT($claimed, ', -(', $claimed, ' <> IFNULL(SUM(1), 0))'), CONCAT('COUNT(*), ', MIN(engine <=> 'InnoDB'))), ', IFNULL(SUM(CRC32(CONCAT_WS(0x2c, ',
-    GROUP_CONCAT(IF($values AND $dumped, CONCAT('IFNULL(CRC32(', CONVERT($column USING utf8mb4), IF(data_type IN ('float', 'double'), ' + 0e0', ''), '), -1)'), '0')
-      ORDER BY ordinal_position), '))), 0) FROM ', CONVERT(UNHEX(id) USING utf8mb4), ';') $columns GROUP BY id")
+    IF(MIN(engine IN ('MyISAM', 'Aria')), CONCAT($claimed, ', -(', $claimed, ' <> IFNULL(SUM(1), 0))'), CONCAT('COUNT(*), ', MIN(engine <=> 'InnoDB'))), ', IF(', MIN($fits), ', IFNULL(SUM(CRC32(CONCAT_WS(0x2c, ',
+    GROUP_CONCAT(IF($values AND $dumped AND $fits, CONCAT('IFNULL(CRC32(', CONVERT($column USING utf8mb4), IF(data_type IN ('float', 'double'), ' + 0e0', ''), '), -1)'), '0')
+      ORDER BY ordinal_position), '))), 0), '''') FROM ', CONVERT(UNHEX(id) USING utf8mb4), ';') $columns GROUP BY id")
 counts=$(printf '%s\n' "$session $queries" | sql)
 gained=0 unchanged=${values#0}
 if [ -n "$1" ]; then

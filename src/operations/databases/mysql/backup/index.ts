@@ -1,5 +1,4 @@
 import type { BackupProfile } from '../../backup-profile.ts';
-import { FREE_MEMORY } from '../../shell/budget.ts';
 import { assign, ROWS, shell, WATCHDOG } from '../../shell/script.ts';
 import { mysqlAccounts } from '../accounts/index.ts';
 import type { Flavor } from '../client.ts';
@@ -12,6 +11,7 @@ import durableWrite from './durable-write.sh?raw' with { type: 'text' };
 import harm from './harm.sh?raw' with { type: 'text' };
 import header from './header.sh?raw' with { type: 'text' };
 import load from './load.sh?raw' with { type: 'text' };
+import lockLimit from './lock-limit.sh?raw' with { type: 'text' };
 import { binaryLog } from './log.ts';
 import logins from './logins.sh?raw' with { type: 'text' };
 import physicalLoad from './physical-load.sh?raw' with { type: 'text' };
@@ -22,8 +22,9 @@ import readLogins from './read-logins.sh?raw' with { type: 'text' };
 import rowsSed from './rows.sed?raw' with { type: 'text' };
 import rowsSql from './rows.sql?raw' with { type: 'text' };
 import save from './save.sh?raw' with { type: 'text' };
-import { inServer, onFiles } from './scripts.ts';
+import { inServer, LARGE_VALUES, onFiles } from './scripts.ts';
 import snapshot from './snapshot.sh?raw' with { type: 'text' };
+import state from './state.sh?raw' with { type: 'text' };
 import survey from './survey.sh?raw' with { type: 'text' };
 import surveyMemory from './survey-memory.sh?raw' with { type: 'text' };
 import surveyServer from './survey-server.sh?raw' with { type: 'text' };
@@ -47,12 +48,21 @@ function accountCommands(flavor: Flavor, isLogged: boolean): Pick<BackupProfile,
 
 /** SQL dumps of MySQL and MariaDB. */
 export function dumpBackup(flavor: Flavor): BackupProfile {
-  const prelude = [FREE_MEMORY, assign('ROWS_SQL', rowsSql), assign('ROWS_SED', rowsSed), header, snapshot];
+  const prelude = [
+    ...LARGE_VALUES,
+    assign('ROWS_SQL', rowsSql),
+    assign('ROWS_SED', rowsSed),
+    header,
+    snapshot,
+    WATCHDOG,
+    lockLimit,
+  ];
   return {
     keepsPosition: false,
-    survey: inServer(flavor, [memoryTables, surveyMemory, survey, surveyServer]),
-    save: inServer(flavor, [...prelude, WATCHDOG, harm, `save() {\n${save}}`, 'watch_output save "$@"']),
-    count: inServer(flavor, [count], '{state}', '{checksums}'),
+    survey: inServer(flavor, [...LARGE_VALUES, memoryTables, surveyMemory, survey, surveyServer, state]),
+    state: inServer(flavor, [state]),
+    save: inServer(flavor, [...prelude, harm, `save() {\n${save}}`, 'watch_output save "$@"']),
+    count: inServer(flavor, [...LARGE_VALUES, 'find_fitting', count], '{state}', '{checksums}'),
     load: onFiles(flavor, 'load', load),
     ...accountCommands(flavor, true),
     accounts: [
@@ -77,8 +87,8 @@ export function physicalBackup(flavor: Flavor): BackupProfile {
   return {
     ...dump,
     verbatim: true,
-    survey: inServer(flavor, [memoryTables, surveyMemory, physicalSurvey, surveyServer]),
-    save: inServer(flavor, [header, WATCHDOG, harm, physicalSave]),
+    survey: inServer(flavor, [memoryTables, surveyMemory, physicalSurvey, surveyServer, state]),
+    save: inServer(flavor, [header, WATCHDOG, lockLimit, harm, physicalSave]),
     load: onFiles(flavor, 'load', physicalLoad),
     // A physical restore writes nothing to the binary log, so replicas cannot get the data by replication.
     loadsEveryMember: true,

@@ -21,7 +21,7 @@ import { MAX_REASONS, pieceOf } from './piece.ts';
 import { type Relayed, relayLog, type Step, wholeSecond } from './relay-log.ts';
 import replayScript from './replay.sh?raw' with { type: 'text' };
 import { replayInput } from './replay-input.ts';
-import { inServer, onFiles } from './scripts.ts';
+import { inServer, LARGE_VALUES, onFiles } from './scripts.ts';
 import tables from './tables.sh?raw' with { type: 'text' };
 
 /** A position in the binary log, stored as JSON in a cursor. Only `gtids` is meaningful on another server. */
@@ -129,7 +129,7 @@ const countsIn = (text: string): string =>
     .join('');
 
 async function measure(flavor: Flavor, source: LogSource): Promise<Measurement | undefined> {
-  const text = await source.text(inServer(flavor, [measureQueries, measureScript]));
+  const text = await source.text(inServer(flavor, [...LARGE_VALUES, 'find_fitting', measureQueries, measureScript]));
   const [[gtids = 'NULL'] = []] = rowsIn(text, 'marker');
   return gtids === 'NULL' ? undefined : { cursor: JSON.stringify({ gtids }), counts: countsIn(text) };
 }

@@ -22,7 +22,8 @@ case $version in
   *MariaDB*)
     copier=$(command -v mariadb-backup || command -v mariabackup) || { echo 'the image has no mariadb-backup. Omit --physical' >&2; exit 1; }
     # The program takes lost+found for a schema, and fails if only root may read it.
-    watch_output connect "$copier" --backup --stream=xbstream --databases-exclude=lost+found \
+    # Clients queue behind its request for the backup lock, so it gets less time than a reader.
+    watch_output within_lock_limit 3 "$copier" --backup --stream=xbstream --databases-exclude=lost+found \
       --datadir="$datadir" --target-dir="$scratch" --tmpdir="$scratch" 2>"$scratch/log" ||
       { grep '^the backup was cancelled' "$scratch/log" || tail -n 5 "$scratch/log"; exit 1; } >&2 ;;
   *)

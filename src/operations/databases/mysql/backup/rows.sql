@@ -46,7 +46,8 @@ FROM (
     -- Estimate the row size as the column count times the longest value. Adding up the lengths of a thousand columns
     -- would overrun the server's stack.
     -- For a value above @largest, EXP overflows. That error ends the dump before the row is copied for the client.
-    CONCAT(COUNT(*), ' * (@longest := GREATEST(30, ', IFNULL(GROUP_CONCAT(IF(is_bytes OR type = 'json', CONCAT('IFNULL(LENGTH(', c, '), 0)'), NULL)), 0),
+    CONCAT(COUNT(*), ' * (@longest := GREATEST(30, ', IFNULL(GROUP_CONCAT(CASE WHEN is_bytes THEN CONCAT('IFNULL(LENGTH(', c, '), 0)')
+      WHEN type = 'json' THEN REPLACE(CONCAT('IF(', @json_fits, ', LENGTH(^), 0)'), '^', c) END), 0),
       ')) + (EXP(1000 * (@longest > ', @largest, ')) < 0)') AS size,
     IFNULL(GROUP_CONCAT(REPLACE(CASE
       WHEN type IN ('enum', 'set', 'bit') THEN @number WHEN type IN ('float', 'double') THEN @float WHEN type = 'json' THEN @json

@@ -39,13 +39,13 @@ dump=$(command -v "$flavor-dump" || command -v mysqldump) || { echo 'the image h
 # leaves out.
 definitions() (
   set -- --single-transaction --hex-blob --max-allowed-packet=1G "$@"
-  connect "$dump" --all-databases "$@" || exit
+  within_lock_limit "$lock_seconds" "$dump" --all-databases "$@" || exit
   names=$(sql --raw -e "$session SELECT table_name $tables AND table_schema = 'sys' ORDER BY 1") || exit
   [ -n "$names" ] || exit 0
   echo 'CREATE DATABASE IF NOT EXISTS sys; USE sys;'
   # The dump program rejects this option without --all-databases.
   for option; do shift; case $option in --ignore-database=*) ;; *) set -- "$@" "$option" ;; esac; done
-  printf '%s\n' "$names" | while IFS= read -r name; do connect "$dump" "$@" --skip-routines --skip-events -- sys "$name" || exit; done
+  printf '%s\n' "$names" | while IFS= read -r name; do within_lock_limit "$lock_seconds" "$dump" "$@" --skip-routines --skip-events -- sys "$name" || exit; done
 )
 schema() {
   text=$(definitions "$@" --no-data --routines --events --triggers --skip-comments) || return
@@ -67,11 +67,9 @@ rows() {
     listing="$listing UNION ALL SELECT id, n, 'period', IF(n = -2, since, till), 0 FROM ($histories) AS histories, (SELECT -2 AS n UNION SELECT -1) AS ends"
     echo '/*M!101100 SET system_versioning_insert_history = 1 */;'
   fi
-  # The server, the client and sed together hold a value almost four times. A value of 4 MiB is always dumped.
-  room=$(free_memory)
-  largest=$((room > 15728640 ? room * 4 / 15 : 4194304))
+  find_largest
   # Snapshots do not cover sequences. They are read last, so that their values are ahead of every dumped row.
-  statements=$(printf '%s\n' "$session SET @largest = $largest; ${ROWS_SQL%@columns@*}$listing${ROWS_SQL#*@columns@}
+  statements=$(printf '%s\n' "$session SET @largest = $largest, @json_fits = '$json_fits'; ${ROWS_SQL%@columns@*}$listing${ROWS_SQL#*@columns@}
     SELECT CONCAT('SELECT CONCAT(', QUOTE(CONCAT('!DO SETVAL(', name, ', ')), ', next_not_cached_value, '', 0);'') FROM ', name, ';')
     FROM (SELECT CONVERT($quoted USING utf8mb4) AS name FROM information_schema.tables WHERE table_type = 'SEQUENCE') AS sequences" | sql --raw)
   echo "SET NAMES utf8mb4; SET sql_mode = 'NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES', time_zone = '+00:00', foreign_key_checks = 0;"
@@ -89,16 +87,13 @@ rows() {
     } 4>&1); } 3>&1
     case $failed in *'no snapshot was taken'*) ;; *'the client failed'* | *'the output failed'*) break ;; *) return 0 ;; esac
   done
-  case $failed in *'ERROR 1690'*)
-    failed="a value is larger than $((largest / 1048576)) MiB, and the container has too little memory to dump it. Raise its limit, or use --physical" ;;
-  esac
-  printf '%s\n' "$failed" >&2
+  explain_error "$failed"
   return 1
 }
 
 # A Galera member first has to apply the writes that other members have acknowledged.
 if is_galera; then sql -e 'SET wsrep_sync_wait = 1; BEGIN; COMMIT'; fi
-# The dump program would wait for a locked table without a limit, so this session meets the lock first.
+# A table that is already locked is found before anything is read.
 probes=$(sql --raw -e "$session SELECT CONCAT('SELECT 1 FROM ', CONVERT($quoted USING utf8mb4), ' LIMIT 0;') $tables AND NOT $external")
 case $(printf '%s\n' "$session $probes" | sql 2>&1) in
   *'ERROR 1205'*) echo "a table has been locked for $lock_seconds seconds. Back up again after the schema change" >&2; exit 1 ;;

@@ -1,9 +1,13 @@
 import type { Command } from '../../backup-profile.ts';
-import { budgeted } from '../../shell/budget.ts';
+import { budgeted, FREE_MEMORY } from '../../shell/budget.ts';
 import { ROWS, shell } from '../../shell/script.ts';
 import { type Flavor, loginTo } from '../client.ts';
+import largeValues from './large-values.sh?raw' with { type: 'text' };
 import tables from './tables.sh?raw' with { type: 'text' };
 import temporaryServer from './temporary-server.sh?raw' with { type: 'text' };
+
+/** Defines `find_largest`, `explain_error` and `find_fitting`. */
+export const LARGE_VALUES: readonly string[] = [FREE_MEMORY, largeValues];
 
 /** Builds a command that runs in the container of the running server. */
 export const inServer = (flavor: Flavor, scripts: readonly string[], ...args: readonly string[]): Command =>

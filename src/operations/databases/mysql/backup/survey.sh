@@ -19,7 +19,8 @@ sql -e "SELECT 'missing', CONCAT('the rows of table ', $table), 'they are stored
   SELECT 'missing', CONCAT('event sys.', event_name), 'of the schema sys, only your tables are saved' FROM information_schema.events WHERE event_schema = 'sys';
   SELECT 'altered', CONCAT('the exact values of ', $table, '.', column_name), 'in the schema mysql, the dump rounds FLOAT to six digits'
     FROM information_schema.columns WHERE table_schema = 'mysql' AND data_type = 'float' AND table_name NOT IN ('engine_cost', 'server_cost', 'slave_master_info')"
+find_largest
 queries=$(sql --raw -e "$session SELECT CONCAT('SELECT ''altered'', CONCAT(''the exact values of '', CONVERT(0x', HEX(CONCAT($table, '.', column_name)),
   ' USING utf8mb4)), ''the dump loses the SQL types of some values in JSON'' FROM ', CONVERT($quoted USING utf8mb4), ' WHERE ',
-  REPLACE(CONCAT(@lossy_json, ' AND ', @typed_json), '^', CONVERT($column USING utf8mb4)), ' LIMIT 1;') $columns WHERE $dumped AND data_type = 'json'")
-printf '%s\n' "$session $queries" | sql
+  REPLACE(CONCAT('IF($json_fits, ', @lossy_json, ' AND ', @typed_json, ', FALSE)'), '^', CONVERT($column USING utf8mb4)), ' LIMIT 1;') $columns WHERE $dumped AND data_type = 'json'")
+{ error=$(printf '%s\n' "$session $queries" | sql 2>&1 >&3) || { explain_error "$error"; exit 1; }; } 3>&1

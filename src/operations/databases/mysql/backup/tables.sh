@@ -11,6 +11,8 @@ column='CONCAT(CHAR(96), REPLACE(column_name, CHAR(96), CHAR(96, 96)), CHAR(96))
 columns="FROM information_schema.columns JOIN (SELECT DISTINCT HEX($quoted) AS id, engine, table_type $tables AND NOT $external) AS listed ON id = HEX($quoted)"
 # This condition excludes generated columns, whose values are not in a dump.
 dumped="IFNULL(generation_expression, '') = ''"
+# The columns whose values get a checksum. In a server that has clients, `find_fitting` narrows this.
+fits=TRUE
 # Lists the system-versioned tables whose history a dump can hold, with their period columns. MariaDB can load history
 # since 10.11, unless it is kept by transaction ID.
 case $version in 10.[0-9].* | 10.10.*) loads_history=FALSE ;; *MariaDB*) loads_history=TRUE ;; *) loads_history=FALSE ;; esac

@@ -1,14 +1,14 @@
 import type { Seeder } from '../../restart/seeder.ts';
-import { FREE_MEMORY } from '../../shell/budget.ts';
 import { assign, ROWS, shell, WATCHDOG } from '../../shell/script.ts';
 import checkValues from '../backup/check-values.sh?raw' with { type: 'text' };
 import harm from '../backup/harm.sh?raw' with { type: 'text' };
 import header from '../backup/header.sh?raw' with { type: 'text' };
 import load from '../backup/load.sh?raw' with { type: 'text' };
+import lockLimit from '../backup/lock-limit.sh?raw' with { type: 'text' };
 import rowsSed from '../backup/rows.sed?raw' with { type: 'text' };
 import rowsSql from '../backup/rows.sql?raw' with { type: 'text' };
 import dump from '../backup/save.sh?raw' with { type: 'text' };
-import { inServer, onFiles } from '../backup/scripts.ts';
+import { inServer, LARGE_VALUES, onFiles } from '../backup/scripts.ts';
 import snapshot from '../backup/snapshot.sh?raw' with { type: 'text' };
 import surveyDump from '../backup/survey.sh?raw' with { type: 'text' };
 import surveyServer from '../backup/survey-server.sh?raw' with { type: 'text' };
@@ -38,13 +38,13 @@ const PRINT_SURVEY = `printf '%s\\n' "$found" | sed '/^inconsistent/d; /^missing
 const PRINT_POSITION = `sed -n "s/^perdure-position$tab/position$tab/p" "$results"`;
 
 export const seederFor = (flavor: Flavor): Seeder => ({
-  survey: inServer(flavor, [survey, `found=$(\n${surveyDump}${surveyServer})`, PRINT_SURVEY]),
+  survey: inServer(flavor, [...LARGE_VALUES, survey, `found=$(\n${surveyDump}${surveyServer})`, PRINT_SURVEY]),
   readSettings: inServer(flavor, [settings, relayLog]),
   offerSettings: (address, host) => inServer(flavor, [offer, relayLog], address, host),
   sourceVariable: /^(MARIADB|MYSQL)_MASTER_HOST$/,
   save: inServer(flavor, [
     ...[assign('ROWS_SQL', rowsSql), assign('ROWS_SED', rowsSed), header, snapshot, position],
-    ...[WATCHDOG, FREE_MEMORY, harm, `save() {\n${dump}}`, save],
+    ...[WATCHDOG, ...LARGE_VALUES, lockLimit, harm, `save() {\n${dump}}`, save],
   ]),
   load: (format) => onFiles(flavor, 'load', assign('format', format), BEFORE_LOAD, load),
   confirmLoad: shell([ROWS, checkValues, PRINT_POSITION]),

@@ -2,13 +2,12 @@
 import type { ClusterAccess } from '../../../cluster-backup.ts';
 import { askAny, type Peer, type Session } from '../../../driver.ts';
 import { shell } from '../../../shell/script.ts';
-import { LOGIN, mongosh } from '../../client.ts';
+import { LOGIN, task } from '../../client.ts';
 import { partsOf, refusal, setOf, type Topology } from './layout.ts';
-import topology from './topology.js?raw' with { type: 'text' };
 
 const ROLE = shell([...LOGIN, 'echo "$cluster_role"; [ -n "$arguments" ]']);
 const ROLE_MS = 10_000;
-const TOPOLOGY = shell([...LOGIN, mongosh(topology)]);
+const TOPOLOGY = shell([...LOGIN, task('topology')]);
 
 /** Reads the members' role from the server's options, without starting mongosh. Empty outside a sharded cluster. */
 const roleOf = (session: Session, members: readonly Peer[]): Promise<string> =>

@@ -3,7 +3,8 @@
 // its bundled MongoDB driver directly.
 
 import { assign, shell } from '../../../shell/script.ts';
-import { LOGIN, withConnect } from '../../client.ts';
+import { LOGIN } from '../../client.ts';
+import { withConnect } from '../../scripts.ts';
 import catalog from './catalog.js?raw' with { type: 'text' };
 import common from './common.js?raw' with { type: 'text' };
 import differences from './differences.js?raw' with { type: 'text' };

@@ -6,7 +6,7 @@ try {
   const read = (name) => admin.getSiblingDB('config').getCollection(name).find().readPref('primaryPreferred').toArray();
   emit(
     JSON.stringify({
-      config: admin.runCommand({ serverStatus: 1 }).sharding.configsvrConnectionString,
+      config: promptly(admin, { serverStatus: 1 }).sharding.configsvrConnectionString,
       id: read('version')[0].clusterId.toHexString(),
       shards: read('shards').map(({ _id, host }) => ({ name: _id, address: host })),
     }),
