@@ -43,7 +43,7 @@ const SET_UP = `rs.initiate({ _id: 'rs', members: [{ _id: 0, host: 'localhost:' 
   db.many.insertMany(Array.from({ length: 5000 }, () => ({})));
   db.createCollection('checked', { validator: { v: { $in: [0.1, Double(-0), NaN, Long('9223372036854775807'), Decimal128('-1.10'),
     Decimal128('1E-6176'), Decimal128('NaN'), /a/i, new Date(-1), ObjectId(), UUID(), Timestamp({ t: 1, i: 2 }), MinKey(), null, '😀'] } } });
-  db.checked.createIndex(new Map([['b', 1], ['2', -1]]));`;
+  db.runCommand({ createIndexes: 'checked', indexes: [{ name: 'ordered', key: new Map([['b', 1], ['2', -1]]) }] });`;
 const PRINT_DEFINITIONS = `for (const bson of db.getMongo()._serviceProvider.mongoClient.db('test').listCollections({ name: 'checked' }, { promoteValues: false }).toArray())
   print(EJSON.stringify(bson.options, null, 0, { relaxed: false })); print(db.checked.getIndexes(), db.many.countDocuments());`;
 

@@ -1,5 +1,6 @@
 // A database that was killed or restarted fails the test file, whatever that file asserts.
 import { readFileSync } from 'node:fs';
+import { setTimeout as pause } from 'node:timers/promises';
 import { HttpClient } from '../../src/client/http.ts';
 import { parseKubeconfig } from '../../src/client/kubeconfig.ts';
 import { PODS } from '../../src/client/resources.ts';
@@ -35,11 +36,10 @@ export const restartedIn = (pods: readonly Pod[]): string[] =>
 export async function killedServers(kubeconfig: string): Promise<string[]> {
   const client = await clientOf(kubeconfig);
   const { items } = await client.list<Pod>(PODS);
-  const running = containersOf(items).filter(({ state }) => state?.running);
+  const running = containersOf(items.filter(({ metadata }) => !metadata.deletionTimestamp)).filter(({ state }) => state?.running);
   // A pod may be deleted meanwhile, or be on a node that a test has turned off.
-  const logs = await Promise.all(
-    running.map(({ place }) => client.logs({ ...place, tailLines: LOG_LINES }).catch(() => '')),
-  );
+  const logOf = ({ place }) => client.logs({ ...place, tailLines: LOG_LINES }).catch(() => '');
+  const logs = await Promise.all(running.map((each) => Promise.race([logOf(each), pause(5000, '', { ref: false })])));
   return [...killedIn(items), ...running.flatMap(({ path }, at) => (CRASH_RESTART.test(logs[at]) ? path : []))];
 }
 
@@ -50,7 +50,7 @@ export async function watchRestarts(kubeconfig: string): Promise<() => string[]>
   let resourceVersion = (await client.list<Pod>(PODS)).resourceVersion;
   let failure: Error | null = null;
   const watch = () =>
-    client.watch<Pod>(PODS, resourceVersion, {
+    client.watch<Pod>(PODS, { resourceVersion }, {
       onEvents(events) {
         for (const event of events) {
           resourceVersion = 'object' in event ? event.object.metadata.resourceVersion : event.resourceVersion;
