@@ -31,7 +31,7 @@ const secured = {
     initialize: `mkdir "$DATA"; (umask 077; echo secretsecret >key)
       for name in other ca; do openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=$name -keyout key.pem -out $name.pem; done
       cat key.pem ca.pem >server.pem`,
-    serve: `${mongodb.shell.serve} --replSet=rs --keyFile=key --tlsMode=requireTLS ${TLS}`,
+    serve: `${mongodb.shell.serve} --replSet=rs --keyFile=key --tlsMode=requireTLS --tlsAllowInvalidHostnames ${TLS}`,
     client: `${mongodb.shell.client} --tls --tlsAllowInvalidHostnames ${TLS}`,
   },
 };

@@ -98,7 +98,7 @@ it.each([
 
 it.each([
   [true, 30_000],
-  [undefined, 3000],
+  [undefined, 5500],
 ])('stores a piece first if a measurement is slow to begin; asked for: %s', (measure, surveyMs) =>
   withDatabase(undefined, async ({ run, pieces }) => {
     const measured = (options, context) => backupLog({ ...options, measure }, context);

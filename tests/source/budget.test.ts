@@ -39,6 +39,7 @@ const DIRECT = {
     'redis/hand-over.sh',
     'redis/save.sh',
   ],
+  'It only passes bytes on, for scripts that run in Perdure.': ['mongodb/stand-in/pipe.sh'],
   'It runs under `within_memory`.': ['mongodb/backup/dump.sh'],
   'It only tries a login, and reads no table.': [
     'mysql/diagnosis/client.ts',

@@ -99,6 +99,7 @@ describe.each(PROFILES)('the profile $name', (profile) => {
     } = profile;
     spec.backup &&= {
       ...spec.backup,
+      state: undefined,
       volatile: undefined,
       adoptPassword: undefined,
       logins: undefined,

@@ -22,7 +22,7 @@ const SMALL = { rows: 100_000, objects: 200, bytes: 256 * 2 ** 20 };
 
 const BUDGET_MS = 20_000;
 /** How long the log waits for the survey of a profile that has no other way to note the source's state. */
-const HEAD_START_MS = 2000;
+const HEAD_START_MS = 5000;
 
 /**
  * Whether the database was small when it was last seen: in the `previous` piece, or else in the backup. One that could not
@@ -50,7 +50,9 @@ async function begin(context: Context, source: Source, valueChecksums: boolean):
     const survey = commands.survey === undefined ? null : await surveyOf(member, commands.survey, container);
     return recordContents(context, source, survey && { ...survey, state: noted ?? survey.state }, { valueChecksums });
   };
-  const state = commands.state && stateIn(rowsOf(await member.text(commands.state)));
+  // Without a count, the source is read before and after the piece's end instead.
+  const noting = commands.fromLeader.count && (commands.state ?? commands.survey);
+  const state = noting && stateIn(rowsOf(await member.text(noting)));
   const prepared = state === undefined ? await prepare() : undefined;
   return async () => {
     const count = prepared ?? (await prepare(state));

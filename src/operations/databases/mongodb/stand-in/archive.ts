@@ -1,4 +1,4 @@
-// Writes what `mongodump --archive` writes, by the same steps. See common/archive/spec.md in mongodb/mongo-tools.
+// Writes what `mongodump --archive` writes, by the same steps. The repository mongodb/mongo-tools specifies the format.
 import { document, fieldsOf, int32, textOf } from '../backup/bson.ts';
 import { numberIn } from '../backup/oplog.ts';
 import { type Namespace, namespacesOf } from './catalog.ts';
@@ -46,7 +46,7 @@ async function oplogStart(connection: Connection): Promise<Json> {
 }
 
 /** @throws Error if mongorestore could not replay the entry onto a copy that was read while it was made */
-export function checkReplayable(bytes: Buffer): void {
+function checkReplayable(bytes: Buffer): void {
   const entry = fieldsOf(bytes);
   if (textOf(entry.get('ns')) === 'admin.system.version')
     throw new Error('the feature compatibility version or the schema of the users changed during the copy');
