@@ -44,8 +44,8 @@ const SET_UP = `rs.initiate({ _id: 'rs', members: [{ _id: 0, host: 'localhost:' 
   db.createCollection('checked', { validator: { v: { $in: [0.1, Double(-0), NaN, Long('9223372036854775807'), Decimal128('-1.10'),
     Decimal128('1E-6176'), Decimal128('NaN'), /a/i, new Date(-1), ObjectId(), UUID(), Timestamp({ t: 1, i: 2 }), MinKey(), null, '😀'] } } });
   db.runCommand({ createIndexes: 'checked', indexes: [{ name: 'ordered', key: new Map([['b', 1], ['2', -1]]) }] });`;
-const PRINT_DEFINITIONS = `for (const bson of db.getMongo()._serviceProvider.mongoClient.db('test').listCollections({ name: 'checked' }, { promoteValues: false }).toArray())
-  print(EJSON.stringify(bson.options, null, 0, { relaxed: false })); print(db.checked.getIndexes(), db.many.countDocuments());`;
+const PRINT_DEFINITIONS = `print(EJSON.stringify(db.getCollectionInfos({ name: 'checked' })[0].options, null, 0, { relaxed: false }));
+  print(db.checked.getIndexes(), db.many.countDocuments());`;
 
 /** The namespaces in the prelude of an archive. */
 function namespacesIn(backup: Buffer): string[] {
@@ -124,6 +124,8 @@ describe.skipIf(mongodb.programs().includes(null) || !has('openssl'))('the stand
   });
 
   it('saves the namespaces that mongodump saves', async () => {
+    // mongodump cannot write this collection's validator.
+    server.ask(`${LOG_IN} db.checked.drop()`);
     expect(namespacesIn(await buffer(outside(commands.save)))).toEqual(namespacesIn(server.run(commands.save)));
   });
 

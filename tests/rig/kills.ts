@@ -15,7 +15,7 @@ const clientOf = async (kubeconfig: string) => new HttpClient(await parseKubecon
 const containersOf = (pods: readonly Pod[]) =>
   pods
     .filter(({ metadata }) => metadata.ownerReferences?.some(({ kind }) => kind === 'StatefulSet'))
-    .flatMap(({ metadata: { namespace, name: pod }, status }) =>
+    .flatMap(({ metadata: { namespace = '', name: pod = '' }, status }) =>
       (status?.containerStatuses ?? []).map((each) => ({
         ...each,
         place: { namespace, pod, container: each.name },
@@ -36,11 +36,14 @@ export const restartedIn = (pods: readonly Pod[]): string[] =>
 export async function killedServers(kubeconfig: string): Promise<string[]> {
   const client = await clientOf(kubeconfig);
   const { items } = await client.list<Pod>(PODS);
-  const running = containersOf(items.filter(({ metadata }) => !metadata.deletionTimestamp)).filter(({ state }) => state?.running);
+  const running = containersOf(items.filter(({ metadata }) => !metadata.deletionTimestamp)).filter(
+    ({ state }) => state?.running,
+  );
   // A pod may be deleted meanwhile, or be on a node that a test has turned off.
-  const logOf = ({ place }) => client.logs({ ...place, tailLines: LOG_LINES }).catch(() => '');
+  const logOf = ({ place }: (typeof running)[number]) =>
+    client.logs({ ...place, tailLines: LOG_LINES }).catch(() => '');
   const logs = await Promise.all(running.map((each) => Promise.race([logOf(each), pause(5000, '', { ref: false })])));
-  return [...killedIn(items), ...running.flatMap(({ path }, at) => (CRASH_RESTART.test(logs[at]) ? path : []))];
+  return [...killedIn(items), ...running.flatMap(({ path }, at) => (CRASH_RESTART.test(logs[at]!) ? path : []))];
 }
 
 /** Notes every restart of a member's container, also in a pod that is deleted later. The result ends the watch. */
@@ -50,18 +53,22 @@ export async function watchRestarts(kubeconfig: string): Promise<() => string[]>
   let resourceVersion = (await client.list<Pod>(PODS)).resourceVersion;
   let failure: Error | null = null;
   const watch = () =>
-    client.watch<Pod>(PODS, { resourceVersion }, {
-      onEvents(events) {
-        for (const event of events) {
-          resourceVersion = 'object' in event ? event.object.metadata.resourceVersion : event.resourceVersion;
-          for (const path of restartedIn('object' in event ? [event.object] : [])) restarted.add(path);
-        }
+    client.watch<Pod>(
+      PODS,
+      { resourceVersion },
+      {
+        onEvents(events) {
+          for (const event of events) {
+            resourceVersion = 'object' in event ? event.object.metadata.resourceVersion! : event.resourceVersion;
+            for (const path of restartedIn('object' in event ? [event.object] : [])) restarted.add(path);
+          }
+        },
+        onEnd(error) {
+          failure = error;
+          if (error === null) stop = watch();
+        },
       },
-      onEnd(error) {
-        failure = error;
-        if (error === null) stop = watch();
-      },
-    });
+    );
   let stop = watch();
   return () => {
     const found = [...restarted, ...(failure ? [`unknown, because the watch failed: ${failure.message}`] : [])];
