@@ -23,7 +23,7 @@ export interface Transaction {
   readonly number: bigint;
   /**
    * The transaction's time on the server that first committed it, in microseconds since the epoch. MariaDB records only
-   * whole seconds.
+   * whole seconds, and the start of the committing statement; see commit-times.ts.
    */
   readonly microseconds: number;
 }
@@ -96,6 +96,12 @@ export function queryOf({ type, bytes, hasChecksum }: LogEvent): Query | undefin
     sql: plain.toString('utf8', 0, MAX_STATEMENT_BYTES),
     error: body.readUInt16LE(9),
   };
+}
+
+/** When a logged statement ended, in microseconds since the epoch. Undefined for other events, which have no duration. */
+export function endOfStatement({ type, bytes }: LogEvent): number | undefined {
+  if (![QUERY, LOAD_QUERY, COMPRESSED_QUERY].includes(type)) return undefined;
+  return (bytes.readUInt32LE(0) + bytes.readInt32LE(HEADER_BYTES + 4)) * 1e6;
 }
 
 const damaged = (): Error => new LogBroken('a binary log is damaged or encrypted');

@@ -33,5 +33,10 @@ for place in "$(printf '%s\n' "$end" | cut -f 1,2 | tr '\t' :)" "$@"; do
   bytes=$((offset > 4119 ? 4096 : offset - 23))
   [ ! -r "$file" ] || row checksum "$place" "$(tail -c +$((offset - bytes + 1)) "$file" 2>/dev/null | head -c "$bytes" | cksum)"
 done
+# The time is read first, so the transaction that is then the newest did not commit before it. See commit-times.ts.
+case $version in *MariaDB*)
+  file=${end%%"$tab"*}
+  if written=$(stat -c %Y "${basename%/*}/$file"); then sql -e "SELECT 'written', '$file', $written, @@gtid_binlog_pos"; fi ;;
+esac
 files=$(sql -e 'SHOW BINARY LOGS')
 printf '%s\n' "$files" | sed "s/^/file$tab/"

@@ -113,3 +113,26 @@ it.each([
   });
   expect((await drain(relayed)).result).toMatchObject({ isUnordered });
 });
+
+async function timesUntil(second: number, content: () => Readable) {
+  const restored = parseGtids('0-1-1');
+  const at = new Date(second * 1000).toISOString();
+  const last = { source: '0-9', number: 7n };
+  return (await drain(relayLog({ pieces: [content], restored, archived: restored, last, at }))).times;
+}
+
+it('leaves out a statement that began before the target time and ended after it', async () => {
+  const slow = event(2, 1, 3);
+  slow.writeUInt32LE(5, 23);
+  const content = log(by(1, 2, 3), event(23, 1, 3), slow);
+  expect(await timesUntil(8, content)).toEqual([2, 'apply']);
+  expect(await timesUntil(9, content)).toEqual([2, 3, 'apply']);
+});
+
+it("dates the newest transaction by its file's last write", async () => {
+  const files = [{ file: 'f', content: log(by(1, 2, 3)) }];
+  const lastWrite = { file: 'f', gtid: '0-1-3', seconds: 8 };
+  const saved = pieceOf(files, parseGtids('0-1-1'), parseGtids('0-1-3'), undefined, lastWrite);
+  const events = await Readable.from(saved).toArray();
+  expect(await timesUntil(8, () => Readable.from(events))).toEqual([2, 'apply']);
+});

@@ -11,6 +11,7 @@ import { shell } from '../../shell/script.ts';
 import type { Flavor } from '../client.ts';
 import { formatGtidSet, type GtidSet, isWithin, sizeOf, subtract, union } from '../gtid-set.ts';
 import type { Coordinates } from '../server.ts';
+import type { LastWrite } from './commit-times.ts';
 import { parseGtids } from './events.ts';
 import logEnd from './log-end.sh?raw' with { type: 'text' };
 import logRead from './log-read.sh?raw' with { type: 'text' };
@@ -80,6 +81,13 @@ async function findStart(
   );
 }
 
+/** Undefined if a replica applied the transaction, because the file then has the time of that. */
+function lastWriteIn(text: string): LastWrite | undefined {
+  const [[file = '', seconds = '', gtid = ''] = []] = rowsIn(text, 'written');
+  const isOwn = /^\d+-(\d+)-\d+$/.exec(gtid)?.[1] === valueIn(text, 'server');
+  return isOwn && /^\d+$/.test(seconds) ? { file, gtid, seconds: Number(seconds) } : undefined;
+}
+
 async function end(flavor: Flavor, source: LogSource, earlier: readonly string[]): ReturnType<LogDriver['end']> {
   const text = await source.text(inServer(flavor, [logEnd], ...earlier.map(placeOf).map(keyOf)));
   if (rowsIn(text, 'unavailable').length > 0) return { unavailable: valueIn(text, 'unavailable') };
@@ -112,7 +120,7 @@ async function end(flavor: Flavor, source: LogSource, earlier: readonly string[]
         const range = [file === start.file ? start.offset : FIRST_EVENT, offset].map(String);
         return { file, content: () => source.stream(shell([logRead], directory + file, ...range)) };
       });
-      const piece = yield* pieceOf(parts, archived, gtids, own);
+      const piece = yield* pieceOf(parts, archived, gtids, own, lastWriteIn(text));
       const listed = piece.touched.isEmpty
         ? ''
         : await source.text(inServer(flavor, [logTables], String(piece.touched.hasRenames)));

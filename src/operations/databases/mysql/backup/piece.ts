@@ -2,6 +2,7 @@
 import { shortened } from '../../../base/text.ts';
 import { LogBroken } from '../../log-driver.ts';
 import { formatGtidSet, type GtidSet, subtract, union } from '../gtid-set.ts';
+import { type LastWrite, stampCommit } from './commit-times.ts';
 import { eventsIn, FORMAT, has, setOf } from './events.ts';
 import { TouchedTables } from './touched-tables.ts';
 import { whyUnreplayable } from './unreplayable.ts';
@@ -48,6 +49,7 @@ export async function* pieceOf(
   from: GtidSet,
   to: GtidSet,
   known?: Place,
+  lastWrite?: LastWrite,
 ): AsyncGenerator<Buffer, Extracted> {
   let [seen, isWanted] = [from, false];
   let pending: Place | undefined;
@@ -67,6 +69,7 @@ export async function* pieceOf(
       const reason = isWanted && unreplayable.size < MAX_REASONS ? whyUnreplayable(event) : undefined;
       if (reason !== undefined) unreplayable.add(reason);
       if (isWanted) touched.add(event);
+      if (file === lastWrite?.file) stampCommit(event, lastWrite);
       if (isWanted || type === FORMAT) yield bytes;
     }
   const missing = subtract(to, seen);

@@ -2,6 +2,7 @@
 import { crc32 } from 'node:zlib';
 import { parseTime } from '../../../../base/time.ts';
 import { formatGtidSet, type GtidSet, isWithin, subtract, union } from '../gtid-set.ts';
+import { withDurations } from './commit-times.ts';
 import {
   eventsIn,
   FORMAT,
@@ -128,7 +129,7 @@ export async function* relayLog({
   }
   // Keep reading even after `at` is reached, because a piece's checksum is verified only at the end of the piece.
   for (const piece of pieces)
-    for await (const event of eventsIn(piece())) {
+    for await (const event of withDurations(eventsIn(piece()))) {
       const { type, bytes, hasChecksum, begins } = event;
       if (isReached) {
         isUnordered ||=
