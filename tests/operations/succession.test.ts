@@ -289,3 +289,74 @@ it.for([
     await scene.pass(60_000);
     expect((await policy()).status).toMatchObject({ health: { state }, history: [{ setUid: metadata.uid }] });
   }));
+
+const server = (set) => set.spec.template.spec.containers[0];
+const pgdata = (set) => server(set).env.find(({ name }) => name === 'PGDATA');
+
+/** The database, a change of its template, and whether the data survives that change. */
+const EDITS = {
+  'another data directory': ['postgresql', (set) => Object.assign(pgdata(set), { value: '/data/new' }), false],
+  'a new major version': ['postgresql', (set) => Object.assign(server(set), { image: 'postgres:18.6' }), false],
+  'an emptyDir over the log': [
+    'postgresql',
+    (set) => {
+      set.spec.template.spec.volumes = [...(set.spec.template.spec.volumes ?? []), { name: 'wal', emptyDir: {} }];
+      server(set).volumeMounts.push({ name: 'wal', mountPath: '/data/pg_wal' });
+    },
+    false,
+  ],
+  'appendonly turned on': ['redis', (set) => Object.assign(server(set), { args: ['--appendonly', 'yes'] }), false],
+  'a patch release': ['postgresql', (set) => Object.assign(server(set), { image: 'postgres:16.9' }), true],
+  'another variable': ['redis', (set) => server(set).env.push({ name: 'TZ', value: 'UTC' }), true],
+};
+
+/** Each step applies the old or the new template with that number of replicas, or deletes the StatefulSet. */
+const ROUTES = ['new:1 new:0 new:1', 'old:0 new:0 new:1', 'old:0 new:1', 'new:0 new:1', 'delete new:1'];
+
+it.for(Object.keys(EDITS))('judges %s, however the former pod goes away', (name) => {
+  const [engine, edit, isSafe] = EDITS[name];
+  return withDatabase(
+    async ({ scene, own, verdict, remove }) => {
+      const templates = { old: own, new: structuredClone(own) };
+      edit(templates.new);
+      const outline = ({ containers: [{ image, args, env, volumeMounts }] }) =>
+        JSON.stringify([image, args, env.map(({ value }) => value), volumeMounts.length]);
+      const member = () => scene.database.object('core/pods', 'db-0');
+      const old = outline(member().spec);
+      const take = async (step) => {
+        if (step === 'delete') return remove();
+        const [template, replicas] = step.split(':');
+        const set = templates[template];
+        const answer = await verdict({ ...set, spec: { ...set.spec, replicas: Number(replicas) } }, false);
+        if (isSafe || template === 'old') expect(answer, step).toBe('admitted');
+        for (let second = 0; second < 40; second++) {
+          await scene.pass(1000);
+          if (!isSafe && member()) expect(outline(member().spec), step).toBe(old);
+        }
+      };
+      for (const route of isSafe ? ROUTES.slice(1, 2) : ROUTES) {
+        for (const step of route.split(' ')) await take(step);
+        if (!isSafe) await take('old:1');
+        expect(outline(member().spec) === old, route).toBe(!isSafe);
+      }
+    },
+    { engine },
+  );
+});
+
+it('lets through the template on which the data last served, after a start without that data', () =>
+  withDatabase(async ({ scene, own, verdict, policy, override }) => {
+    const moved = structuredClone(own);
+    pgdata(moved).value = '/data/new';
+    await scene.apply({ ...moved, spec: { ...moved.spec, replicas: 0 } });
+    await scene.pass(20_000);
+    for (const volume of scene.database.volumes.values()) volume.data = null;
+    expect(await verdict(moved)).toBe('StartsWithoutData');
+    await override('db');
+    await scene.apply(moved);
+    await scene.pass(60_000);
+    expect((await policy()).status.health.state).toBe('failing');
+    await scene.apply(own);
+    await scene.pass(60_000);
+    expect(scene.database.object('core/pods', 'db-0').spec.containers[0].env).toContainEqual(pgdata(own));
+  }));

@@ -32,11 +32,12 @@ export function peek(input) {
 export function useModelProfile({ engine, elects, hasManager }) {
   const profile = PROFILES.find(({ name }) => name === engine);
   if (profile === undefined) return;
-  const { name, images, unit, discover } = profile;
+  const { name, images, unit, discover, whyUnreadable } = profile;
   restartOf(engine).keepLog &&= () => model('keep-log');
   for (const key of Object.keys(profile)) delete profile[key];
   const observe = (session) => askEach(session.members, (each) => session.exec(each, model('status')).then(JSON.parse));
   Object.assign(profile, {
+    whyUnreadable,
     name,
     images,
     unit,

@@ -524,6 +524,17 @@ spec:
                       version:
                         description: The version that the server reported.
                         type: string
+                      revision:
+                        description: The pod's revision.
+                        type: string
+                      parts:
+                        description: The volumes of paths that are stored apart from the data directory.
+                        type: object
+                        x-kubernetes-preserve-unknown-fields: true
+                      reported:
+                        description: What the server reported about its files and memory.
+                        type: object
+                        x-kubernetes-preserve-unknown-fields: true
                       protocol:
                         description: The kind of server, as its clients see it.
                         type: string

@@ -1,7 +1,7 @@
 import { compareText, isRecord } from '../../base/json.ts';
 import type { KubeObject, ResourceId } from '../../schema/object.ts';
 import { type AnalysisSpec, type AnalysisStatus, analysisSpec } from './analysis.ts';
-import type { KnownData } from './member-facts.ts';
+import type { KnownData, MemberFacts } from './member-facts.ts';
 import { type Params, type Reason, reason } from './reason.ts';
 import { type ScaleUpSpec, type ScaleUpStatus, scaleUpSpec } from './scale-up.ts';
 
@@ -191,6 +191,12 @@ export interface FormerMember {
   readonly leftAt: string;
 }
 
+/**
+ * The parts of a database that are stored apart from its data directory. A key is a container path, which may be relative
+ * to that directory. Its value is a persistent volume with a path in it, or empty if the part ends with the pod.
+ */
+export type DataParts = Readonly<Record<string, string>>;
+
 /** Where a StatefulSet's data was last seen. The record outlives the StatefulSet, and applies while the claim exists. */
 export interface DataLocation {
   readonly statefulSet: string;
@@ -207,6 +213,10 @@ export interface DataLocation {
   readonly fileOptions: readonly string[];
   readonly image: string;
   readonly version: string;
+  /** The pod's revision, the parts of its data, and what it reported. A record of an earlier release has none of these. */
+  readonly revision?: string;
+  readonly parts?: DataParts;
+  readonly reported?: Partial<Pick<MemberFacts, 'format' | 'appends' | 'memory'>>;
   /** The kind of server, as its clients see it. */
   readonly protocol: string;
   /** Each of these is empty if the StatefulSet has none. */

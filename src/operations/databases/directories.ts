@@ -104,12 +104,16 @@ export function directoriesOf(
   });
 }
 
-/** The data directories that a container's settings name. */
-export function configuredIn(container: Container, set: StatefulSet): readonly string[] {
+/** The directories of the data, or of the log, that a container's settings name. */
+export function configuredIn(
+  container: Container,
+  set: StatefulSet,
+  kind: Directory['holds'] = 'data',
+): readonly string[] {
   const database = databaseOf(set)?.database;
   const directories =
     database === undefined ? [] : directoriesOf(database, container, set, new World(NOTHING_OBSERVED, 0));
-  return directories.flatMap(({ holds, path }) => (holds === 'data' && path) || []);
+  return directories.flatMap(({ holds, path }) => (holds === kind && path) || []);
 }
 
 /** Where a server that uses the directories `used` will look, once its settings name `gets` instead of `had`. */

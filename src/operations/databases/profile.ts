@@ -123,9 +123,13 @@ export interface DataProfile {
   /**
    * Built-in profiles only: why a member would not load its files if its container changed from `before` to `after`.
    */
-  readonly whyUnreadable?: (report: MemberFacts, before: Container, after: Container) => Reason | null;
+  readonly whyUnreadable?: (
+    report: Pick<MemberFacts, 'role' | 'term' | 'appends' | 'soleCopies'>,
+    before: Container,
+    after: Container,
+  ) => Reason | null;
   /** Built-in profiles only: why a member would discard data that it has loaded, if it started in this container. */
-  readonly whyDiscarded?: (report: MemberFacts, next: Container) => Reason | null;
+  readonly whyDiscarded?: (report: Pick<MemberFacts, 'memory'>, next: Container) => Reason | null;
   /**
    * Built-in profiles only: chooses among profiles that list the same images. The first match is used. A profile
    * without this function always matches.

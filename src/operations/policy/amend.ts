@@ -51,8 +51,11 @@ export function amendSetUpdate(update: SetUpdate): Amendment {
  * together with the new template, which would start the rollout without any of the policy's safety checks.
  */
 function withManagedPartition({ old, next }: SetUpdate): Amendment {
-  const recorded = recordedPartition(old);
-  if (recorded === undefined) return UNCHANGED;
+  const managed = recordedPartition(old);
+  if (managed === undefined) return UNCHANGED;
+  // Without members there is no rollout. Below a partition, the first pod would get a template that has been replaced.
+  const isReset = hasNoMembers(old) && !deepEqual(old.spec.template, next.spec.template);
+  const recorded = isReset ? 0 : managed;
   const name = policyNameOf(old);
   const orphaned = isOrphaned(old) && withOverrideHint(gate.PolicyDeleted({}).message, continueCommand(old));
   const changes: FieldChange[] = [];
@@ -62,19 +65,22 @@ function withManagedPartition({ old, next }: SetUpdate): Amendment {
     changes.push({ section: 'metadata', field: 'annotations', value });
   }
   if (isOnDelete(next)) return { changes, warnings };
-  const partition = isOnDelete(old) ? recorded : partitionOf(old);
+  const partition = isOnDelete(old) || isReset ? recorded : partitionOf(old);
   if (partitionOf(next) !== partition) {
     const { updateStrategy } = next.spec;
     const value = { ...updateStrategy, rollingUpdate: { ...updateStrategy?.rollingUpdate, partition } };
     changes.push({ section: 'spec', field: 'updateStrategy', value });
-    warnings.push(`DataPolicy ${name} manages the partition: it stays ${partition}, not ${partitionOf(next)}`);
+    if (!isReset)
+      warnings.push(`DataPolicy ${name} manages the partition: it stays ${partition}, not ${partitionOf(next)}`);
   }
   const isHeldBack = warnings.length > 0 || !deepEqual(old.spec.template, next.spec.template);
-  return { changes, warnings: orphaned && isHeldBack ? [orphaned] : warnings };
+  return { changes, warnings: orphaned && isHeldBack && !isReset ? [orphaned] : warnings };
 }
 
 const policyNameOf = ({ metadata }: KubeObject): string =>
   metadata.annotations?.[POLICY_ANNOTATION] ?? metadata.name ?? '';
+
+const hasNoMembers = ({ spec, status }: KubeObject): boolean => spec?.replicas === 0 && !status?.replicas;
 
 const isOnDelete = ({ spec }: KubeObject): boolean => spec?.updateStrategy?.type === 'OnDelete';
 

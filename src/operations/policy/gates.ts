@@ -19,7 +19,7 @@ import { gate, health, progress, unlessDowntimeAllowed } from './reasons.ts';
 import { lossIfLeader, lossOnRestart } from './restart-loss.ts';
 import { allMembers, governedSets } from './sets.ts';
 import { leadersOf, type PolicySnapshot, reportOf, whyUnavailable, whyUnhealthy } from './snapshot.ts';
-import { lossByTemplate } from './template-loss.ts';
+import { lossByTemplate, undoesLoss } from './template-loss.ts';
 import { stopGate } from './verdict-gates.ts';
 
 /** Switchover attempts are limited because each may interrupt writes. */
@@ -39,6 +39,7 @@ export function canSwitchOver(leader: string, snapshot: PolicySnapshot): boolean
 export function updateGate(next: Member, snapshot: PolicySnapshot): GateResult {
   const leaving = snapshot.facts.condemned[0]?.metadata.name;
   if (leaving !== undefined) return progress.RemovingMember({ member: leaving });
+  if (undoesLoss(next.pod, snapshot.facts.set, snapshot)) return null;
   if (next.pod !== null && mayRestartLockedOut(next.pod, snapshot))
     return backupGate(snapshot) ?? possibleLeaderGate(next, snapshot);
   const closed =

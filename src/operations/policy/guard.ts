@@ -38,6 +38,7 @@ import { isStoppedByChange, whyBudgetRefuses } from './stop-context.ts';
 import { storeEvent, storeStatus, storeSwitchover } from './store.ts';
 import { admitWorkload } from './succession/admit.ts';
 import { whyAddsEmptyServer } from './succession/new-members.ts';
+import { whyStartsWithoutData } from './succession/stopped.ts';
 import { followerToEvictFirst, lastLeaderEvent } from './switchovers.ts';
 
 export interface ReviewContext {
@@ -366,6 +367,7 @@ export class Guard {
       write,
       async (snapshot, query) =>
         (await whyChangeRejected(object, next, snapshot, query)) ??
+        (await whyStartsWithoutData(client, next, snapshot)) ??
         (await whyStopLosesData(client, next, snapshot, query)) ??
         (await whyAddsEmptyServer(client, next, snapshot)) ??
         whyCannotRejoin(client, next, snapshot),

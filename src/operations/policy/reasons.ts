@@ -123,6 +123,8 @@ export const gate = reasons({
   ImageCannotTakeOver: (p: { error: string }) => `the new image cannot start on this data: ${p.error}`,
   ReplacesDatabase: (p: { name: string; claim: string; directory: string; error: string }) =>
     `it would take the place of sts/${p.name} without its data, which is in ${p.directory} on claim ${p.claim}: ${p.error}. If this is a Helm upgrade, roll it back, because it may already have changed Services and Secrets. To move the data, render the new manifests, and run: perdure migrate sts/${p.name} -f new.yaml`,
+  StartsWithoutData: (p: { claim: string; directory: string; error: string }) =>
+    `with this template it would not start with its data, which is in ${p.directory} on claim ${p.claim}: ${p.error}. Start it with the template that it last ran, and make the change while it runs. Override this only if you have moved or converted the data`,
   AddsEmptyServer: (p: Member & { name: string }) =>
     `${p.member} would start as an empty database behind Service ${p.name}, because nothing in its manifests makes it a replica. Set up replication first. If the members are meant to be separate databases, annotate the StatefulSet with perdure.dev/independent-members=true`,
   SharesDataDirectory: (p: { name: string; claim: string }) =>

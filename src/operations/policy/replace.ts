@@ -3,9 +3,11 @@ import type { KubeObject } from '../../schema/object.ts';
 import { isTerminating } from '../base/facts/pod-facts.ts';
 import type { StatefulSet } from '../base/observed.ts';
 import type { Reason } from '../base/reason.ts';
+import { whyDataLost } from '../members/history.ts';
 import { formatBarrier } from './format-barrier.ts';
 import { gate } from './reasons.ts';
 import { dataImage, getsNewTemplate, type ObjectSnapshot, type PolicySnapshot } from './snapshot.ts';
+import { recordedLocation } from './template-loss.ts';
 
 const whenScaledIn = (spec: KubeObject['spec']): unknown => spec?.persistentVolumeClaimRetentionPolicy?.whenScaled;
 
@@ -43,6 +45,8 @@ export async function whyChangeRejected(
     Array.from({ length: wanted - had }).every((_, n) => kept.has(`${snapshot.facts.name}-${first + n}`));
   const startsOthers = wanted > had && !isUndo && getsNewTemplate(wanted - 1, snapshot.facts);
   if ((old === image && !startsOthers) || (snapshot.status.formats ?? []).length === 0) return null;
+  // After a loss, the members report the format of other data.
+  if (whyDataLost(snapshot.status) !== null && image === recordedLocation(snapshot)?.image) return null;
   const names = snapshot.facts.members.map(({ name }) => name);
   return formatBarrier(names, await query(), image, next as unknown as StatefulSet);
 }

@@ -22,6 +22,33 @@ it.each([
   expect(updateGate(snapshot.facts.members[2], snapshot)?.reason).toBe(expected);
 });
 
+const VOLUMES = [
+  { name: 'scratch', emptyDir: {} },
+  { name: 'settings', configMap: { name: 'settings' } },
+  { name: 'wal', persistentVolumeClaim: { claimName: 'wal' } },
+];
+
+it.each([
+  ['', 'scratch:/data/db/pg_wal', 'TemplateMovesData'],
+  ['', 'wal:/data/db/pg_wal', 'TemplateMovesData'],
+  ['', 'settings:/data/db/global', 'TemplateMovesData'],
+  ['wal:/data/db/pg_wal', '', 'TemplateMovesData'],
+  ['wal:/wal', 'scratch:/wal', 'TemplateMovesData'],
+  ['wal:/data/db/pg_wal', 'wal:/data/db/pg_wal', undefined],
+  ['scratch:/data/db/pg_stat_tmp', '', undefined],
+  ['', 'settings:/data/db/pg_hba.conf', undefined],
+  ['', 'scratch:/data/tmp', undefined],
+])('judges a template that replaces the mount "%s" with "%s"', (before, after, expected) => {
+  const specWith = (text) => {
+    const [name, mountPath] = text.split(':');
+    const volumeMounts = [...mount().volumeMounts, ...(text ? [{ name, mountPath }] : [])];
+    const env = [...pgdata('/data/db').env, { name: 'POSTGRES_INITDB_WALDIR', value: '/wal' }];
+    return { containers: [container({ env, volumeMounts })], volumes: [...pod(0).spec.volumes, ...VOLUMES] };
+  };
+  const snapshot = over(snapshotOf({}), { facts: { set: { spec: { template: { spec: specWith(after) } } } } });
+  expect(lossByTemplate(pod(0, { spec: specWith(before) }), snapshot)?.reason).toBe(expected);
+});
+
 it.each([
   ['--appendonly no', '--appendonly yes', { appends: false }, 'TemplateEnablesAof'],
   ['--appendonly no', '--appendonly yes', { appends: true }, undefined],

@@ -31,29 +31,43 @@ const convertsData = (image: string, { spec }: StatefulSet): boolean =>
     name.includes('upgrade'),
   );
 
-/**
- * Returns a reason if a member cannot go straight to `image`, the database image of `set`. Only members that report
- * their version are checked, because a user may have converted the data of a stopped member.
- */
+/** What a member has reported while it ran an image. */
+interface Served {
+  readonly name: string;
+  readonly image: string;
+  readonly version: string;
+  readonly format: string | null;
+}
+
+/** Returns a reason if a member's data cannot go straight to `image`, the database image of `set`. */
+export function whyTooNew(served: Served, image: string, set: StatefulSet, profile: string | undefined): Reason | null {
+  const { name: member, version, format } = served;
+  const rules = rulesOf(profile ?? '');
+  const to = versionIn(image);
+  if (rules === undefined || served.image === image || convertsData(image, set)) return null;
+  const series = seriesOf(version, rules);
+  const isUpgrade = series !== undefined && compare(version, to) < 0;
+  if (!isUpgrade || !tagIsVersion(image, served.image, version, rules)) return null;
+  if (rules.convertsOffline && format !== null && seriesOf(to, rules) !== series)
+    return gate.ImageNeedsConversion({ member, format, image });
+  const error = whyNoPath(served, to, rules);
+  return error === undefined ? null : gate.NoUpgradePath({ image, error });
+}
+
+/** Like `whyTooNew`, for those of these members that report their version. */
 export function versionBarrier(
   names: readonly string[],
   snapshot: PolicySnapshot,
   image: string,
   set: StatefulSet,
 ): Reason | null {
-  const rules = rulesOf(snapshot.profile?.name ?? '');
-  const to = versionIn(image);
-  if (rules === undefined || convertsData(image, set)) return null;
   for (const each of snapshot.facts.members.filter(({ name }) => names.includes(name))) {
-    const [report, present = image] = [reportOf(each.name, snapshot), imageOf(each, snapshot)];
-    if (report?.version == null || present === image) continue;
-    const { name: member, version, format } = report;
-    const series = seriesOf(version, rules);
-    if (series === undefined || compare(version, to) >= 0 || !tagIsVersion(image, present, version, rules)) continue;
-    if (rules.convertsOffline && format !== null && seriesOf(to, rules) !== series)
-      return gate.ImageNeedsConversion({ member, format, image });
-    const error = whyNoPath(report, to, rules);
-    if (error !== undefined) return gate.NoUpgradePath({ image, error });
+    const report = reportOf(each.name, snapshot);
+    if (report?.version == null) continue;
+    const { name, version, format } = report;
+    const served: Served = { name, version, format, image: imageOf(each, snapshot) ?? image };
+    const why = whyTooNew(served, image, set, snapshot.profile?.name);
+    if (why !== null) return why;
   }
   return null;
 }

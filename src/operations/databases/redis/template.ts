@@ -16,7 +16,7 @@ const setting = (name: string, container: Container): string | undefined =>
  * switchover happens under Sentinel, and in a Redis Cluster if the master has a replica.
  */
 export function whyUnreadable(
-  { role, term, appends, soleCopies }: MemberFacts,
+  { role, term, appends, soleCopies }: Pick<MemberFacts, 'role' | 'term' | 'appends' | 'soleCopies'>,
   before: Container,
   after: Container,
 ): Reason | null {
@@ -44,7 +44,7 @@ function bytesOf(size: string): number {
  * Returns a reason if the member would restart with a maxmemory below its current memory use. The limit comes from the
  * command line, or else from the configuration file, because a value from CONFIG SET does not survive a restart.
  */
-export function whyDiscarded({ memory }: MemberFacts, next: Container): Reason | null {
+export function whyDiscarded({ memory }: Pick<MemberFacts, 'memory'>, next: Container): Reason | null {
   const maxmemory = [...commandLine(next).matchAll(/--maxmemory[ "']+([^\s"']+)/g)].at(-1)?.[1] ?? memory?.configured;
   if (memory === undefined || maxmemory === undefined) return null;
   const limit = bytesOf(maxmemory);

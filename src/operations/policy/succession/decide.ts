@@ -5,20 +5,17 @@ import type { StatefulSet } from '../../../api/generated/types/apps.ts';
 import type { Container } from '../../../api/generated/types/core.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import type { DataLocation } from '../../base/data-policy.ts';
-import { isWithin, storedAt } from '../../base/facts/lasting.ts';
+import { isWithin } from '../../base/facts/lasting.ts';
 import { commandLine } from '../../base/facts/settings.ts';
 import type { Reason } from '../../base/reason.ts';
 import { ORIGINAL_UID_ANNOTATION } from '../../base/set-identity.ts';
 import { familiesOf, pathsOf } from '../../databases/conventions.ts';
-import { upgradeOf } from '../../databases/day-two.ts';
-import { nextDirectories } from '../../databases/directories.ts';
-import { whyImageCannotTakeOver } from '../../databases/image-change.ts';
 import { imageName } from '../../databases/image-name.ts';
 import { DATABASES } from '../../databases/index.ts';
-import { containerFor } from '../../members/select.ts';
 import { gate } from '../reasons.ts';
+import { mountsClaim, serverIn, whyWithoutData } from './next-template.ts';
 import type { Traits } from './traits.ts';
-import { engineOf, isClaim, isRestoredSince, protocolOf, storesData, traitsOf } from './traits.ts';
+import { engineOf, isRestoredSince, protocolOf, storesData, traitsOf } from './traits.ts';
 
 /** What was read about a recorded location when the new workload was submitted. */
 export interface Predecessor {
@@ -37,35 +34,6 @@ export interface Predecessor {
 }
 
 export const REPLICA = /(^|-)(read(er|only)?|ro|replica|secondary|slave|standby|follower)s?(-?\d+)?$/;
-
-const mountsClaim = (set: StatefulSet, { volumeMounts = [] }: Container, claim: string): boolean =>
-  volumeMounts.some(({ name }) => isClaim(name, claim, set));
-
-/** The container that would open the data. */
-export function serverIn(set: StatefulSet, { claim, image }: DataLocation): Container | undefined {
-  const all = set.spec.template.spec.containers;
-  const alike = all.filter((each) => imageName(each.image).name === imageName(image).name);
-  return containerFor(set, undefined, alike.some((each) => mountsClaim(set, each, claim)) ? alike : all);
-}
-
-/** Why a workload would not start with this data. ConfigMaps are not read. */
-export function whyWithoutData(
-  set: StatefulSet,
-  container: Container,
-  location: DataLocation,
-  profile: string | undefined,
-): string | undefined {
-  const { claim, directory, path } = location;
-  const { configured, fileOptions, image } = traitsOf(set, container);
-  if (!mountsClaim(set, container, claim)) return 'it does not mount that claim';
-  const findsIt = nextDirectories([directory], location.configured, configured)
-    .flatMap((each) => storedAt(each, container) ?? [])
-    .some((stored) => stored.path === path && isClaim(stored.volume, claim, set));
-  if (!findsIt) return 'it mounts that claim, but has another data directory';
-  if (fileOptions.join() !== location.fileOptions.join())
-    return `it would load other files, because the data was written with ${location.fileOptions.join(' ') || 'the default options'}`;
-  return whyImageCannotTakeOver(upgradeOf(profile), location, { image, version: '' });
-}
 
 /** Whether a pod template connects to the database, as a replica or a pooler does. */
 function connectsTo({ statefulSet, serviceName }: DataLocation, set: StatefulSet): boolean {

@@ -8,13 +8,16 @@ import { PERSISTENT_VOLUME_CLAIMS, PODS, STATEFUL_SETS } from '../../../client/r
 import type { KubeObject, ResourceId } from '../../../schema/object.ts';
 import type { DataLocation, DataPolicy, PolicyStatus } from '../../base/data-policy.ts';
 import { storedAt, withPodSpec } from '../../base/facts/lasting.ts';
+import { revisionLabel } from '../../base/facts/pod-facts.ts';
 import type { SetFacts } from '../../base/facts/set-facts.ts';
+import type { MemberFacts } from '../../base/member-facts.ts';
 import { nullIfMissing } from '../../base/reads.ts';
 import { lastingUid } from '../../base/set-identity.ts';
 import { whyDataLost } from '../../members/history.ts';
 import { containerFor } from '../../members/select.ts';
 import { responds } from '../../members/verdicts.ts';
 import type { Reads } from '../cached-reads.ts';
+import { partsOf } from '../data-parts.ts';
 import { governedSets } from '../sets.ts';
 import type { PolicySnapshot } from '../snapshot.ts';
 import { reportOf } from '../snapshot.ts';
@@ -80,6 +83,16 @@ async function neighboursOf(client: Reads, { set, namespace, name }: SetFacts): 
   );
 }
 
+/** The facts by which a later template is judged. The memory use is rounded, so that the record seldom changes. */
+function reportedBy(report: MemberFacts | undefined): NonNullable<DataLocation['reported']> {
+  const { format, appends, memory } = report ?? {};
+  return {
+    ...(format != null && { format }),
+    ...(appends !== undefined && { appends }),
+    ...(memory !== undefined && { memory: { ...memory, used: Number(memory.used.toPrecision(2)) } }),
+  };
+}
+
 /** Undefined if the member's data is not on a claim. */
 async function locate(
   client: Reads,
@@ -109,6 +122,9 @@ async function locate(
     directory,
     path: stored.path,
     version: report?.version ?? '',
+    revision: revisionLabel(pod) ?? '',
+    parts: partsOf({ directory, container, set: running }),
+    reported: reportedBy(report),
     beside: await neighboursOf(client, facts),
   };
 }
@@ -120,7 +136,9 @@ async function locationOf(client: Reads, facts: SetFacts, snapshot: PolicySnapsh
     const report = reportOf(name, snapshot);
     return report !== undefined && responds(report) && report.role !== 'follower';
   });
-  if (holder?.pod == null || holder.pod.metadata.uid === known?.podUid) return known;
+  if (holder?.pod == null) return known;
+  if (known?.parts !== undefined && holder.pod.metadata.uid === known.podUid)
+    return { ...known, reported: reportedBy(reportOf(holder.name, snapshot)) };
   const found = await locate(client, facts, holder.pod, snapshot);
   return found && withBeside(found, known?.beside ?? []);
 }

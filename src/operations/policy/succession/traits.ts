@@ -47,7 +47,17 @@ export const startsAsLeader = (profile: DataProfile | undefined): boolean =>
 
 export type Traits = Omit<
   DataLocation,
-  'setUid' | 'podUid' | 'claim' | 'claimUid' | 'directory' | 'path' | 'version' | 'beside'
+  | 'setUid'
+  | 'podUid'
+  | 'claim'
+  | 'claimUid'
+  | 'directory'
+  | 'path'
+  | 'version'
+  | 'revision'
+  | 'parts'
+  | 'reported'
+  | 'beside'
 >;
 
 export function traitsOf(set: StatefulSet, container: Container): Traits {

@@ -18,7 +18,7 @@ import type { World } from '../../base/world.ts';
 import { DATABASES } from '../../databases/index.ts';
 import { whyDataLost } from '../../members/history.ts';
 import { containerFor } from '../../members/select.ts';
-import { serverIn, whyWithoutData } from '../../policy/succession/decide.ts';
+import { serverIn, whyWithoutData } from '../../policy/succession/next-template.ts';
 import { protocolOf, releaseOf, storesData, traitsOf } from '../../policy/succession/traits.ts';
 
 const RULE = {
