@@ -38,7 +38,7 @@ async function onMasters(t: TrialSet, lua: string): Promise<number> {
 const AWAIT_MOVE = String.raw`for _ in $(seq 30); do
   for host; do
     view=$(timeout 2 redis-cli -h $host CLUSTER NODES)
-    if echo "$view" | grep 'myself.*\[' | grep -qv "\[$0-"; then echo "$view"; exit; fi
+    if echo "$view" | grep 'myself,master.*\[' | grep -qv "\[$0-"; then echo "$view"; exit; fi
   done
   sleep 0.1
 done`;

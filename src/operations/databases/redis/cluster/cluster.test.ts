@@ -9,7 +9,7 @@ import { areReplicated, nextToSettle } from './moving-keys.ts';
 import { type Node, nodeOf } from './nodes.ts';
 import { layoutOf, type Move, nextToLeave, nextToReturn, nextWithoutSource } from './plan.ts';
 import { redisCluster } from './profile.ts';
-import { repairSlots, tellOwners } from './repair.ts';
+import { closeOnReplicas, repairSlots, tellOwners } from './repair.ts';
 import { mayStop, successorOf, whyUnhealthy } from './verdicts.ts';
 
 const peer = (name: string, volume: object = { persistentVolumeClaim: {} }) =>
@@ -165,6 +165,14 @@ describe('the copy of the keys that are moving', () => {
     const exec = async (_, command) => sent.push(command.slice(6).join(' '));
     await tellOwners({ members: nodes, exec }, nodes.with(0, { ...nodes[0], view: nodes.toSpliced(1, 1) }));
     expect(sent).toEqual(['4096 NODE id1', '4096 IMPORTING id1']);
+  });
+
+  it('has a master close a slot that is open only on its replica', async () => {
+    const sent = [];
+    const { nodes } = clusterOf(FOUR, 8, { 3: { open: [1] }, 7: { open: [0, 1] } });
+    const exec = async ({ name }, command) => sent.push(`${name} ${command.slice(6).join(' ')}`);
+    await closeOnReplicas({ members: nodes, exec }, nodes);
+    expect(sent).toEqual(['db-3 0 STABLE']);
   });
 
   it('reunites a shard whose replica took over without the newest slot', () => {

@@ -15,7 +15,7 @@ import { counts, interruptedMove, nextToBalance, nextToJoin } from './grow.ts';
 import { keepKeys, nextToSettle, settle } from './moving-keys.ts';
 import { isAlone, isFailing, knows, masterOf, type Node } from './nodes.ts';
 import { type Layout, layoutOf, type Move, nextToLeave, nextToReturn, nextWithoutSource } from './plan.ts';
-import { repairSlots, tellOwners } from './repair.ts';
+import { closeOnReplicas, repairSlots, tellOwners } from './repair.ts';
 import {
   type Cluster,
   lagOf,
@@ -86,6 +86,7 @@ async function perform(session: Session, { nodes }: Cluster, planned: Move | und
   else if (move.kind === 'reshard') {
     const options = ['--cluster-from', move.from.id, '--cluster-to', move.to.id, '--cluster-slots', `${move.slots}`];
     await run(session, manager, 'idle');
+    await closeOnReplicas(session, nodes);
     await keepKeys(session, move.from, move.to, firstSlots(move.from, move.slots));
     await run(session, manager, 'reshard', addressOf(session, manager), ...options, '--cluster-yes');
     const after = nextToSettle((await survey(session)).nodes);

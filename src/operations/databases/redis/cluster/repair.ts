@@ -4,7 +4,7 @@
 import type { Session } from '../../driver.ts';
 import { firstSlots } from './batch.ts';
 import { addressOf, movingKeys, run } from './client.ts';
-import { type Node, owns, SLOTS } from './nodes.ts';
+import { type Node, owns, replicasOf, SLOTS } from './nodes.ts';
 import { BATCH, type Repair, unfinished } from './plan.ts';
 
 const KEYS_PER_CALL = { most: 1000, bytes: 8 * 2 ** 20 };
@@ -59,6 +59,18 @@ export async function tellOwners(session: Session, nodes: readonly Node[]): Prom
       for (const change of ['NODE', 'IMPORTING'])
         await run(session, node, 'CLUSTER', 'SETSLOT', `${slot}`, change, owner.id);
     }
+}
+
+/**
+ * Valkey opens a slot on the replicas first. If its master never follows, the slot stays open there, and
+ * `--cluster reshard` refuses to start. The master replicates the command that closes it.
+ */
+export async function closeOnReplicas(session: Session, nodes: readonly Node[]): Promise<void> {
+  for (const master of nodes) {
+    const open = new Set(replicasOf(master, nodes).flatMap((replica) => replica.open));
+    for (const slot of [...open].filter((each) => !master.open.includes(each)))
+      await run(session, master, 'CLUSTER', 'SETSLOT', `${slot}`, 'STABLE');
+  }
 }
 
 export async function repairSlots(session: Session, { state, slots, from, to }: Repair): Promise<void> {
