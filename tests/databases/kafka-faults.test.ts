@@ -32,7 +32,7 @@ describeFaults({
   images: [imageOf('apache/kafka:4.0.2', kafkaRelease('4.1.2'), { env: LEAN_JVM })],
   adapt({ kind, metadata, data, spec }) {
     if (kind === 'DataPolicy') {
-      Object.assign(spec, { observeSeconds: 15, connection: { timeoutSeconds: 90 } });
+      Object.assign(spec, { observeSeconds: 20, connection: { timeoutSeconds: 90 } });
       spec.scaleUp.maxMiBPerSecond = 1;
     }
     if (kind === 'StatefulSet') spec.replicas = 1;
@@ -92,9 +92,10 @@ describeFaults({
     const bytes = Number(await t.sh(survivor, `cat /var/lib/kafka/data/log/${what}/*.log | wc -c`));
     return survivor === from ? bytes > 0 : bytes < partitionBytes.get(what);
   },
-  async hasLanded(t, { from, what }) {
-    const { replicas } = (await partitionsOf(t)).find(({ topic, partitionId }) => `${topic}-${partitionId}` === what);
-    return !replicas.some((id) => BROKERS[id] === from);
+  // The new replica can be elected from here on, although Perdure has not synced it yet.
+  async hasLanded(t, { to, what }) {
+    const { isr } = (await partitionsOf(t)).find(({ topic, partitionId }) => `${topic}-${partitionId}` === what);
+    return isr.some((id) => BROKERS[id] === to);
   },
   // The client fails if a partition has no leader, or the only controller is gone.
   async hasNoticed(t, victim) {
@@ -103,6 +104,7 @@ describeFaults({
     return !brokers.some(({ nodeId }) => BROKERS[nodeId] === victim);
   },
   async expectData(t) {
+    expect(await tool(t, 'configs', '--describe --entity-type brokers')).not.toContain('log.flush');
     for (const { topic, replicas, isr } of await partitionsOf(t))
       expect([replicas.length, isr.length]).toEqual(Array(2).fill(TOPICS[topic].replicationFactor));
     for (const [topic, { records }] of Object.entries(TOPICS))

@@ -42,7 +42,7 @@ export interface FaultTrial extends Pick<Trial, 'profile' | 'name' | 'set' | 'ma
   after?(t: TrialSet): Promise<unknown>;
   /** Lifts the throttle after the last fault. */
   hurry?(t: TrialSet): Promise<unknown>;
-  /** Whether a source has just dropped its data. All members then lose power at once. */
+  /** Whether the target has just come to serve the data. All members then lose power at once. */
   hasLanded?(t: TrialSet, move: Move): Promise<boolean>;
   /** Whether `witness` has noticed that `victim` is gone. */
   hasNoticed(t: TrialSet, victim: string, witness: string): Promise<boolean>;

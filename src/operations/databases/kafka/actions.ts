@@ -16,6 +16,7 @@ import {
   whyNoSpace,
 } from './moves.ts';
 import { KAFKA_REASONS as WHY } from './reasons.ts';
+import { startSyncingWrites, stopSyncingWrites } from './sync-writes.ts';
 import { type Cluster, isCaughtUp, replicaOf, whyQuorumNeeds, whyUnknownStays } from './verdicts.ts';
 
 /** How many partitions are copied at once. */
@@ -62,6 +63,8 @@ export async function execute(client: Client, moves: readonly Move[], options: r
     adding.includes(from) && !inSync.includes(from);
   const ready = moves.filter((move) => !isDoubled(move) || isReplaced(move) || isUnused(move));
   for (const id of new Set(ready.filter(isReplaced).map(({ to }) => to))) await client.flush(id);
+  const receivers = ready.filter((move) => !isDoubled(move)).map(({ to }) => to);
+  await startSyncingWrites(client, receivers);
   await reassign(client, ['--execute', '--additional', ...options], ready);
 }
 
@@ -104,6 +107,12 @@ async function evacuate(subject: Subject, state: string | undefined): Promise<St
   return step.blocked ? step : moving(held);
 }
 
+/** Ends the syncing of each write once an evacuation has finished, or is held with nothing in flight. */
+async function rest({ client, cluster }: Subject, step: Step | null): Promise<void> {
+  const isIdle = step === null || (step.blocked === true && !cluster.partitions.some(isMoving));
+  if (isIdle) await stopSyncingWrites(client);
+}
+
 function whyVoterStays({ client, cluster, id }: Subject): Reason | null {
   const voters = cluster.quorum.filter(({ votes }) => votes).length;
   if (replicaOf(cluster, id)?.directory === null) return WHY.KafkaStaticVoter({ id });
@@ -129,6 +138,7 @@ export const drain: Action = onNode(async (subject, task) => {
   if (why !== null) return blocked(why);
   const mark = replica?.votes || task.state?.startsWith(VOTER) ? VOTER : '';
   const step = await evacuate(subject, ledgerOf(task));
+  if (!isOnlyController) await rest(subject, step);
   if (step !== null) return step.state === undefined ? step : { ...step, state: mark + step.state };
   if (!replica?.votes) return DONE;
   const changing = { done: false, why: WHY.KafkaChangingQuorum({ id }) };
@@ -163,7 +173,9 @@ export const cancelDrain: Action = onNode(
       .filter(({ adding }) => adding.includes(id))
       .map((partition) => ({ partition, from: partition.removing[0] ?? id, to: id }));
     const lostVote = task.state.startsWith(VOTER) && !replicaOf(cluster, id)?.votes;
-    if (waiting.length + running.length === 0 && !lostVote) return electPreferred(client, cluster);
+    const hasReturned = waiting.length + running.length === 0;
+    if (hasReturned && ledger.size > 0) await stopSyncingWrites(client);
+    if (hasReturned && !lostVote) return electPreferred(client, cluster);
     const [member] = client.members((node) => node.id === id && node.listening);
     if (member === undefined) return { done: false, why: WHY.KafkaNotListening({ id }) };
     if (!lostVote) return advance(subject, waiting, running);
@@ -186,6 +198,7 @@ export const afterLeave: Action = onNode(
       throw new Error('no broker is running, so its partitions are unknown');
     }
     const step = await evacuate(subject, ledgerOf(task));
+    await rest(subject, step);
     if (step !== null) return step;
     // With ZooKeeper, a broker is unregistered automatically when its session ends.
     if (client.usesZooKeeper) return DONE;

@@ -162,17 +162,26 @@ describe('planning the drain of a broker', () => {
 });
 
 describe("Kafka's driver", () => {
+  const CONFIGS = '--describe --entity-type brokers';
   /** A session on recorded answers. `changes` collects the commands that change something, each with its input. */
   function recorded(answers = {}, down: number[] = []) {
     const changes = [];
-    const replies = { '--describe': topics, 'describe --replication': quorum, describe: features, ...answers };
+    const settings = [];
+    const replies = {
+      '--describe': topics,
+      'describe --replication': quorum,
+      describe: features,
+      [CONFIGS]: '',
+      ...answers,
+    };
     const exec = async ({ name }, command, { input = '' } = {}) => {
       const id = Number(name.slice(6));
       if (down.includes(id)) throw new Error('no server');
       if (command[2].includes('sync -f')) return `${changes.push(['sync', name])}`;
       if (command.length === 3) return `${nodeText(id)}free 1000\n`;
       const args = command.slice(6).join(' ');
-      if (!(args in replies)) changes.push([command[6], input.trim() && JSON.parse(input).partitions]);
+      if (command[6] === '--alter') settings.push(command.slice(10).join(' '));
+      else if (!(args in replies)) changes.push([command[6], input.trim() && JSON.parse(input).partitions]);
       return replies[args] ?? '';
     };
     const members = IDS.map((id) => ({
@@ -182,7 +191,7 @@ describe("Kafka's driver", () => {
       pod: { spec: {} },
       container: {},
     }));
-    return { session: { members, exec, absent: [] } as unknown as Session, changes };
+    return { session: { members, exec, absent: [] } as unknown as Session, changes, settings };
   }
   const task = { member: 'kafka-100', id: '100' };
   const orders = (index, replicas) => ({ topic: 'orders', partition: index, replicas });
@@ -238,6 +247,23 @@ describe("Kafka's driver", () => {
     expect(await changesOf(cancel, onePartition('100,2,1'))).toEqual([['sync', 'kafka-100'], assigning(100, 1)]);
     const withoutSource = onePartition('100,2,1', '1', '\tAdding Replicas: 2\tRemoving Replicas: ');
     expect(await changesOf(cancel, withoutSource)).toEqual([assigning(100, 1)]);
+  });
+
+  it.for([
+    ['a drain', inLedger(drain)],
+    ['a rebalancing', inBatch(scaleUp.rebalance)],
+  ])('has a broker sync each write while it receives replicas in %s', async ([, move]) => {
+    const SETTING = 'log.flush.interval.messages';
+    const settingsOf = async (answers, value?: string) => {
+      const line = `Dynamic configs for broker 2 are:\n  ${SETTING}=1 synonyms={DYNAMIC_BROKER_CONFIG:${SETTING}=${value}}`;
+      const { session, settings } = recorded({ ...answers, [CONFIGS]: value ? line : '' });
+      await move(session);
+      return settings;
+    };
+    expect(await settingsOf(onePartition('100'))).toEqual([`2 --add-config ${SETTING}=01`]);
+    expect(await settingsOf(COPYING, '01')).toEqual([]);
+    expect(await settingsOf(onePartition('2'), '01')).toEqual([`2 --delete-config ${SETTING}`]);
+    for (const replicas of ['100', '2']) expect(await settingsOf(onePartition(replicas), '1')).toEqual([]);
   });
 
   it("syncs a new broker's volumes before it gets data", async () => {

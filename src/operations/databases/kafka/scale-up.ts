@@ -14,6 +14,7 @@ import { planBalance } from './balance.ts';
 import { Client } from './client.ts';
 import { canStart, isDoubled, isMoving, type Move, reversed, whyNoSpace } from './moves.ts';
 import { KAFKA_REASONS as WHY } from './reasons.ts';
+import { stopSyncingWrites } from './sync-writes.ts';
 import { type Cluster, isCaughtUp, replicaOf, whyItStays, whyUnhealthy, whyUnknownStays } from './verdicts.ts';
 
 const DONE: Step = { done: true };
@@ -70,6 +71,7 @@ async function endBatch(client: Client, moves: readonly Move[], { partitions }: 
   const ending = waitingFor(WHY.KafkaRemovingThrottles({}));
   // Kafka's tool keeps the throttles while any reassignment runs.
   if (partitions.some(isMoving)) return blockedBy(WHY.KafkaOtherReassignment({}));
+  await stopSyncingWrites(client);
   // The brokers' throttles go with any partition, which helps if the topics of the batch have been deleted.
   const named: readonly Partition[] =
     moves.length > 0 ? moves.map(({ partition }) => partition) : partitions.slice(0, 1);
@@ -106,6 +108,8 @@ const rebalance: ScaleUpAction = async (session, { newMembers, state, bytesPerSe
   const rackOf = (broker: number): string => nodes.find(([, { id }]) => id === broker)?.[1].rack ?? '';
   const brokers = nodes.map(([, { id }]) => id);
   const moves = planBalance(cluster.partitions, { brokers, newBrokers, rackOf, space }, BATCH);
+  // A broker that was down at the end of its batch still has the setting.
+  if (moves.length === 0 && state !== undefined) await stopSyncingWrites(client);
   if (moves.length === 0) return state === undefined ? DONE : electPreferred(client, cluster);
   const why = whyNoSpace(moves, space) ?? ((await isThrottled(client)) ? WHY.KafkaOtherThrottle({}) : null);
   if (why !== null) return blockedBy(why);
