@@ -83,6 +83,7 @@ const SLOW = [
   'tests/packaging/libraries.test.ts',
   'tests/promise/{backup-format-3,backup-mariadb,records}.test.ts',
   'tests/retention/*.test.ts',
+  'tests/source/custody-types.test.ts',
   'tests/store/store-crash.test.ts',
   'tests/tooling/{ci,verify}.test.ts',
 ];

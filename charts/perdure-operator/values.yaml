@@ -28,6 +28,10 @@ webhook:
 # `webhook.port` must then be free on the nodes, and the namespace must allow such pods.
 hostNetwork: false
 
+# Bring back the members that a killed command has left down. See docs/changes.md.
+# In the namespaces that it serves, this lets the operator manage StatefulSets, claims, their volumes and ConfigMaps.
+recovery: true
+
 # Grow the volumes of StatefulSets that opt in with an annotation. See docs/resize.md.
 growth:
   # Accept a larger size in a manifest. Lets the operator patch claims, write ConfigMaps, and delete and create StatefulSets.
@@ -35,9 +39,9 @@ growth:
   # Expand volumes that fill up. Lets the operator patch claims and read ConfigMaps. With `allNamespaces`, it can also reach every kubelet through nodes/proxy.
   automatic: false
 
-# For DataPolicies that set scaleUp.join (docs/scale-up.md), and for MariaDB or MySQL with whenScaled: Delete.
+# For DataPolicies that set scaleUp.join (docs/scale-up.md), and for MariaDB or MySQL with whenScaled: Delete. Needed only without `recovery`.
 scaleUp:
-  # Keep the claims that a scale-down leaves under other names. Lets the operator create and delete claims, write ConfigMaps, and patch every PersistentVolume of the cluster.
+  # Keep the claims that a scale-down leaves under other names. Lets the operator manage claims, their volumes and ConfigMaps, as `recovery` does.
   claims: false
   # Give a new etcd member its member list. Lets the operator create and patch ConfigMaps.
   settings: false

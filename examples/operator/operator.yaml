@@ -85,7 +85,7 @@ rules:
   - apiGroups: [perdure.dev]
     resources: [datapolicies]
     verbs: [patch]
-  # Only the partition and its annotation are written.
+  # To set the partition.
   - apiGroups: [apps]
     resources: [statefulsets]
     verbs: [patch]
@@ -96,6 +96,51 @@ rules:
   - apiGroups: [""]
     resources: [services]
     verbs: [get, list, create, update, delete]
+  # To bring back a member that a dead command has left down.
+  - { apiGroups: [""], resources: [configmaps], verbs: [list, create, update, patch, delete] }
+  - { apiGroups: [""], resources: [persistentvolumeclaims], verbs: [list, create, patch, delete] }
+  - { apiGroups: [""], resources: [pods, pods/eviction], verbs: [create] }
+  - { apiGroups: [apps], resources: [statefulsets], verbs: [create, update, delete] }
+  - { apiGroups: [apps], resources: [controllerrevisions], verbs: [list] }
+  - { apiGroups: [""], resources: [events], verbs: [list] }
+  - { apiGroups: [perdure.dev], resources: [datapolicies/status], verbs: [patch] }
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata: { name: perdure-rebind-volumes }
+rules:
+  - { apiGroups: [""], resources: [persistentvolumes], verbs: [get, patch] }
+  - { apiGroups: [storage.k8s.io], resources: [storageclasses], verbs: [get] }
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata: { name: perdure-rebind-volumes }
+subjects: [{ kind: ServiceAccount, name: perdure-operator, namespace: perdure }]
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: perdure-rebind-volumes }
+---
+# A PersistentVolume has no namespace. Without this, the operator could give any volume of the cluster to any claim.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata: { name: perdure-rebind-volumes }
+spec:
+  matchConstraints:
+    resourceRules:
+      - { apiGroups: [""], apiVersions: [v1], resources: [persistentvolumes], operations: [UPDATE] }
+  matchConditions:
+    - name: by-the-operator
+      expression: request.userInfo.username == 'system:serviceaccount:perdure:perdure-operator'
+  validations:
+    - reason: Forbidden
+      message: the operator may change only the volumes of a namespace that it serves, and not move them out of it
+      expression: >-
+        has(oldObject.spec.claimRef) && has(object.spec.claimRef)
+        && object.spec.claimRef.namespace == oldObject.spec.claimRef.namespace
+        && authorizer.group('apps').resource('statefulsets').namespace(oldObject.spec.claimRef.namespace).check('patch').allowed()
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata: { name: perdure-rebind-volumes }
+spec: { policyName: perdure-rebind-volumes, validationActions: [Deny] }
 ---
 # Aggregated into the default roles view, edit and admin.
 apiVersion: rbac.authorization.k8s.io/v1

@@ -6,9 +6,12 @@ import type { InformerFactory } from '../client/informer-factory.ts';
 import type { Connection } from '../client/kubeconfig.ts';
 import { STATEFUL_SETS } from '../client/resources.ts';
 import { DATA_POLICIES } from '../operations/base/data-policy.ts';
+import { watchedJournalOf } from '../operations/base/watched-journal.ts';
 import { followsManifest } from '../operations/growth/settings.ts';
 import type { Guard } from '../operations/policy/index.ts';
 import { isPartitionManaged } from '../operations/policy/partition.ts';
+import type { RecoveryOptions } from '../operations/recovery/controller.ts';
+import type { KubeObject } from '../schema/object.ts';
 import { judgeWith, withResizing } from './data-guard.ts';
 
 export interface DataPoliciesOptions {
@@ -21,6 +24,23 @@ export interface DataPoliciesOptions {
   readonly connection: Connection;
   readonly prometheus?: Readonly<Record<string, string>>;
   readonly onError?: ((controller: string, key: string, error: unknown) => void) | undefined;
+}
+
+/** Loads the recovery of dead commands once a command asks for it. Returns a function that stops it. */
+function followCommands(options: RecoveryOptions): () => void {
+  let loading: Promise<() => void> | undefined;
+  const load = async () => (await import('../operations/recovery/controller.ts')).startRecovery(options);
+  const add = (policy: KubeObject): void => {
+    if (loading !== undefined || watchedJournalOf(policy) === undefined) return;
+    loading = load();
+    loading.catch((error: unknown) => options.onError?.('', error));
+  };
+  options.informers.informer(DATA_POLICIES).on({ add, update: add });
+  return () =>
+    void loading?.then(
+      (stop) => stop(),
+      () => {},
+    );
 }
 
 /**
@@ -65,7 +85,9 @@ export async function followDataPolicies(options: DataPoliciesOptions): Promise<
       keepClaims: async (left) =>
         (await import('../operations/custody/left-claims.ts')).claimKeeper({ client: http, clock })(left),
     });
+    const stopRecovery = followCommands({ client: http, informers, clock, onError: onFailure });
     end = () => {
+      stopRecovery();
       policies.stop();
       http.close();
     };

@@ -8,8 +8,8 @@ import { NO_EVENTS } from '../../src/client/events.ts';
 import { InformerFactory } from '../../src/client/informer-factory.ts';
 import { waysToEndUpgrade } from '../../src/operations/base/facts/unfinished-upgrade.ts';
 import { lastingUid } from '../../src/operations/base/set-identity.ts';
+import { changeMembers } from '../../src/operations/changes/change-members.ts';
 import { restart } from '../../src/operations/changes/gate/restart.ts';
-import { runChange } from '../../src/operations/changes/run.ts';
 import { cutOver } from '../../src/operations/changes/upgrade/conversion/cut-over.ts';
 import { planStart } from '../../src/operations/changes/upgrade/conversion/plan.ts';
 import { withImage } from '../../src/operations/changes/upgrade/template.ts';
@@ -17,7 +17,7 @@ import { DATA_POLICY_CRD } from '../../src/operations/crds/data-policy.ts';
 import { DATA_PROFILE_CRD } from '../../src/operations/crds/data-profile.ts';
 import { readLedger } from '../../src/operations/custody/ledger.ts';
 import { successorOf } from '../../src/operations/custody/swap/bindings.ts';
-import { recordOf } from '../../src/operations/custody/swap/volume-set.ts';
+import { recordOf } from '../../src/operations/custody/volume-sets/store.ts';
 import { amendSizes } from '../../src/operations/growth/amend.ts';
 import {
   explain,
@@ -885,7 +885,11 @@ it('stops no member beside a crash loop, even if the change may override a DataP
     run: (within) => restart(within, 'db-1', { answers: ['StopUnknown'] }),
   };
   const change = (options, context) =>
-    runChange(context, options, { command: 'rotate', plan: async () => ({ steps: [step] }) });
+    changeMembers(context, options, {
+      details: { operation: 'rotate' },
+      command: 'rotate',
+      plan: async () => ({ steps: [step] }),
+    });
   await expect(run(change, { timeoutMs: 20_000 }, crashLooping('db-0'))).rejects.toThrow('crashed repeatedly');
 });
 
@@ -1322,17 +1326,18 @@ describe('after a run that failed', () => {
     const { kept } = await run(useVolumes, { name, discard: true }, guarded);
     expect((await get(CLAIMS, 'data-db-0')).spec.storageClassName).toBe('standard');
     await cluster.waitFor(here(DATA_POLICIES), 'db', ({ status }) => status.history[0].lost === undefined);
-    expect((await get(DATA_POLICIES)).metadata.annotations ?? {}).toEqual({});
+    expect(Object.keys((await get(DATA_POLICIES)).metadata.annotations)).toEqual(['perdure.dev/watched-journal']);
     await expect(run(releaseVolumes, { name: kept }, guarded)).rejects.toThrow('may have data');
   });
 
   it('a workload does not go back while a replica is paused', async () => {
     await install(POSTGRES);
     const live = await get(STATEFUL_SETS);
+    const bindings = [{ claim: await get(CLAIMS, 'data-db-0'), volume: { name: 'old' } }];
     const set = { namespace, id: 'x-old', workload: live, workloadUid: live.metadata.uid };
     await cluster.client.create(
       here(CONFIG_MAPS),
-      recordOf({ ...set, createdAt: '', bindings: [], templates: [], objects: [] }),
+      recordOf({ ...set, kind: 'workload', phase: 'kept', createdAt: '', bindings, templates: [], objects: [] }),
     );
     const paused = asPostgres((output) => output.replace('"paused":false', '"paused":true'));
     await expect(run(useVolumes, { name: 'db-x-old' }, paused)).rejects.toThrow(
@@ -1378,8 +1383,8 @@ describe('after a run that failed', () => {
       })(members);
     };
     const steps = [{ name: 'restart', description: 'restart db-0', run: (within) => restart(within, 'db-0') }];
-    const change = { operation: 'test', command: 'perdure test', plan: async () => ({ steps }) };
-    await run((options, context) => runChange(context, options, change), {}, managed);
+    const change = { details: { operation: 'recreate' }, command: 'perdure test', plan: async () => ({ steps }) };
+    await run((options, context) => changeMembers(context, options, change), {}, managed);
     expect(times.released - times.evicted).toBeGreaterThan(downMs);
     expect(times.released - times.evicted).toBeLessThan(downMs + 15_000);
   });
@@ -1568,7 +1573,8 @@ describe('the cut-over of a major upgrade', { timeout: 1_200_000 }, () => {
     const isDone = planned.set.spec.template.spec.containers[0].image === NEW.image;
     return { steps: [...(isDone ? [] : [{ run: (within) => cutOver(within, order, {}) }]), ...planStart(NEW).steps] };
   }
-  const major = (options, context) => runChange(context, options, { operation: 'upgrade', command: 'upgrade', plan });
+  const major = (options, context) =>
+    changeMembers(context, options, { details: { operation: 'upgrade' }, command: 'upgrade', plan });
 
   it('is finished by a second run after a kill at any write', async () => {
     let count = 0;

@@ -2,7 +2,7 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { contextOf } from '../../src/operations/base/context.ts';
 import { checkNoRevokedPassword } from '../../src/operations/custody/swap/revoked-passwords.ts';
-import { createSet } from '../../src/operations/custody/swap/volume-set.ts';
+import { createSet } from '../../src/operations/custody/volume-sets/store.ts';
 import { resources, startCluster } from '../../src/testing/index.ts';
 
 const namespace = 'default';

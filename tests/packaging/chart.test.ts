@@ -88,12 +88,13 @@ describe.skipIf(helm === undefined)('rendered by Helm', () => {
       ...{ namespaces: ['shop', 'orders'], metrics: true, replicas: 3, priorityClassName: 'high' },
       ...{ growth: { manifests: true, automatic: true }, webhook: { failurePolicy: 'Fail', port: 10260 } },
       hostNetwork: true,
+      recovery: false,
       scaleUp: { claims: true },
       prometheus: { main: 'http://prometheus:9090', b: 'https://b/prefix' },
     };
     const flags = ['namespaces={shop,orders}', 'metrics=true', 'replicas=3', 'priorityClassName=high'];
     const more = ['growth.manifests=true', 'growth.automatic=true', 'webhook.failurePolicy=Fail', 'definitions=false'];
-    more.push('hostNetwork=true', 'webhook.port=10260');
+    more.push('recovery=false', 'hostNetwork=true', 'webhook.port=10260');
     more.push('scaleUp.claims=true', 'prometheus.main=http://prometheus:9090', 'prometheus.b=https://b/prefix');
     const named = (all: readonly KubeObject[]) =>
       Object.fromEntries(all.map((each) => [`${each.kind}/${each.metadata.namespace}/${each.metadata.name}`, each]));

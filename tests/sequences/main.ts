@@ -6,6 +6,7 @@ import { asJobs, COMMANDS as CHANGES, FAULTY_JOBS, generate, INTERRUPTED, KILLED
 import { generateHistory, HISTORY_COMMANDS } from './history/generate.ts';
 import { generateMigration, KILLED_MIGRATIONS, MIGRATION_COMMANDS } from './migration/generate.ts';
 import { runMigration } from './migration/run.ts';
+import { withDeaths } from './operator.ts';
 import { PLANTED } from './planted.mjs';
 import FOUND_AT from './planted-seeds.json' with { type: 'json' };
 import REGRESSIONS from './regressions.json' with { type: 'json' };
@@ -39,7 +40,7 @@ const [COMMANDS, draw, run] = isMigration
   ? [MIGRATION_COMMANDS, generateMigration, runMigration]
   : isHistory
     ? [HISTORY_COMMANDS, generateHistory, runSequence]
-    : [CHANGES, generate, runSequence];
+    : [CHANGES, (seed) => withDeaths(generate(seed)), runSequence];
 const isOfMode = ({ setup }) => Boolean(setup.hasLog) === isHistory && Boolean(setup.migrates) === isMigration;
 const STATUSES = ['completed', 'refused', 'failed', 'killed'];
 const counts = Object.fromEntries(

@@ -135,6 +135,10 @@ export class Oracle {
     if (forMs > DOWN_LIMIT_MS) this.fail('stays-down', `${command} kept a member stopped for over five minutes`);
   }
 
+  abandoned(command, { isHeld }) {
+    if (isHeld) this.fail('stays-down', `${command} died, and the operator left a member stopped`);
+  }
+
   interrupted(command, { tookMs, withinMs }) {
     if (tookMs > withinMs) this.fail('slow-interrupt', `${command} ended ${tookMs / 1000} s after Ctrl-C`);
   }

@@ -63,8 +63,8 @@ export const PLANTED = {
   ]),
   'undo-served': bug('recovery undoes volumes that have served', after('postgresql', 'upgrade', 'kill', 'apply-new'), [
     'changes/settle-cut-over.ts',
-    "if (!isStarted && journal.state.phase !== 'prepared') return 'invalid';",
-    "if (isStarted) return 'invalid';",
+    "if (!isStarted && state.phase !== 'prepared') return OUTDATED;",
+    'if (isStarted) return OUTDATED;',
   ]),
   'no-sign-of-loss': bug(
     'a server without an identity counts as proved',
@@ -87,14 +87,14 @@ export const PLANTED = {
     "return id === 'broken-connections' || options.accept?.includes(id) === true",
   ]),
   'partial-undo': bug('an undo keeps the new image', after('postgresql', 'upgrade', 'apply-new'), [
-    'custody/swap/swap.ts',
+    'custody/swap/use-set.ts',
     '!isMeantFor(set, current) || ',
     '',
   ]),
   'forward-only-rotation': bug(
     'a rotation that crashed the database cannot be reversed',
     after('redis', '"rotate","pick":0'),
-    ['changes/rotate.ts', 'isWanted: password !== record.old', 'isWanted: true'],
+    ['changes/rotate.ts', 'record !== null && password === record.old', 'false'],
     ['changes/rotate.ts', 'isRepair: options.password !== undefined', 'isRepair: false'],
   ),
   'lost-finalizer': bug(
@@ -218,8 +218,8 @@ export const PLANTED = {
   ),
   'endless-helper': bug('a helper pod that hangs keeps a member down without a limit', /"place":"helper"/, [
     'workload/pods/stall-watch.ts',
-    'Math.max(STALL_MS, patienceMs)',
-    'Number.POSITIVE_INFINITY',
+    'isOnDisk || now - advancedAt >= limitOf(false)',
+    'false',
   ]),
   'loss-goes-with-volumes': bug(
     'a loss is forgotten when its volumes are deleted',
@@ -239,7 +239,7 @@ export const PLANTED = {
   'stray-is-unused': bug(
     'an undone migration deletes a database that started during its swap',
     after('migrates', 'leavesFrom', 'apply-old'),
-    ['custody/swap/bindings.ts', ' && mayJoin', ''],
+    ['custody/swap/bindings.ts', ' && mayJoin(outgoing, name)', ''],
   ),
   'outdated-copy': bug(
     'a migration goes ahead although its source has run since the copy',
@@ -247,14 +247,24 @@ export const PLANTED = {
     ['changes/settle-cut-over.ts', "!== digest) return 'may-differ';", '!== digest) continue;'],
   ),
   'open-target': bug('the way back leaves the external server open', after('migrates', 'leavesFrom', '"use"'), [
-    'custody/swap/swap.ts',
-    'await closeExternal(context, outgoing);',
+    'custody/swap/use-set.ts',
+    'await hooksOf(leaving).beforeLeaving(context);',
     '',
   ]),
   'promoted-replica': bug(
     'a release deletes the writes of a replica that was promoted before the migration',
     after('migrates', 'promote-replica', '"release"'),
     ['changes/migrate/stop.ts', 'await protectOtherData(run, source, outgoing);', ''],
+  ),
+  'dead-holder': bug('a member stays down after its command has died', after('"(move|resize)"', 'diesForGood'), [
+    'recovery/bring-back.ts',
+    'if (disruption === undefined && recreation === undefined && !isSwapping)',
+    'if (true)',
+  ]),
+  'rolled-back-claim': bug(
+    'a rollback deletes the claim that has the writes since a migration',
+    after('migrates', '(namesClaim|Deployment|deletesClaims)":true', 'apply-new', 'apply-old'),
+    ['custody/migration/hooks.ts', 'if (!isUndo)', 'if (false)'],
   ),
   'restored-twin': bug(
     'a restore starts the former workload beside the new one',

@@ -2,6 +2,7 @@
 import { acceptanceIn, adviceIn, backUp, commandOf } from './commands.ts';
 import { runHistory } from './history/run.ts';
 import { runAsJob } from './job.ts';
+import { recoverDead } from './operator.ts';
 import { Process } from './process.ts';
 import { Scene } from './scene.ts';
 import { TROUBLES } from './surroundings.ts';
@@ -221,10 +222,34 @@ export class Sequence {
     if (database.serving && database.whyNotWhole() === null) scene.isUserDeleting = false;
   }
 
+  #isUndisturbed() {
+    const { scene, database } = this;
+    const hasTrouble = scene.surroundings.troubles.length > 0 || scene.isUserDeleting;
+    return !hasTrouble && this.unfinished.length === 0 && database.whyNotWhole() === null;
+  }
+
+  /** Lets the operator recover a command that has died for good. */
+  async #operate({ command, pick, fault }, isJudged) {
+    const { scene, oracle, database } = this;
+    await scene.pass(SILENCE_MS);
+    scene.trace?.('the operator recovers');
+    const process = new Process(scene, { command, pick });
+    const { result } = await this.watched(process, recoverDead('db'), false);
+    if (command === 'use' && process.hasSwapped) oracle.lossEnded();
+    const hasStray = [...database.volumes.values()].some(({ data }) => data?.beganInCommand);
+    oracle.warned(process.codes, { hasStray, mayReportLoss: !(command in CAUSES) });
+    this.output.push(...process.output);
+    if (!isJudged || fault.powersOff || result?.needsUser) return;
+    // Until a restore has started its primary, the read replicas have nothing to copy.
+    const isBack = () => !scene.isMemberHeld({ excusesReaders: command in CAUSES });
+    oracle.abandoned(command, { isHeld: !(await scene.until(isBack, 45_000)) });
+  }
+
   async #commandStep(step) {
     const { scene, oracle } = this;
     const { command, fault } = step;
     const hasApplied = fault === undefined && this.unfinished.length === 0 && (await scene.whyRejected()) === null;
+    const wasUndisturbed = this.#isUndisturbed();
     this.isCrowded = ['rival', 'pause'].includes(fault?.kind);
     const { status, process } = await (step.inCluster ? runAsJob(this, step) : this.command(step));
     this.isCrowded = false;
@@ -234,6 +259,7 @@ export class Sequence {
       oracle.reapplied(command, { rejection: await scene.whyRejected(), codes: process.codes });
     if (status !== 'killed') return;
     if (fault?.next !== undefined) await this.act(fault.next);
+    if (fault?.diesForGood) await this.#operate(step, wasUndisturbed && fault.next === undefined);
     await scene.pass(fault?.followsWhy ? SILENCE_MS : 0);
     const advice = await askWhy(scene);
     if (fault?.followsWhy && advice !== undefined) await this.command(advice.step, advice.call);

@@ -197,8 +197,8 @@ export class Scene {
   /** Applies the chart as Helm does. The Services change only if the StatefulSet is accepted. */
   async #release(values) {
     const live = this.database.object('apps/statefulsets', 'db');
-    const { state = '' } = this.database.object('core/configmaps', 'perdure-change-db')?.data ?? {};
-    const isUpgrading = state.includes('"cutOver"') && state.includes(`--image ${values.image}`);
+    const { record = '' } = this.database.object('core/configmaps', 'perdure-change-db')?.data ?? {};
+    const isUpgrading = record.includes('"cut-over"') && record.includes(`--image ${values.image}`);
     const isStoppedByPerdure = isUpgrading && !live?.spec.replicas;
     this.isUserDeleting ||= live?.spec.replicas > values.replicas;
     if (this.setup.namesClaim) await attempt(this.apply(namedClaim(values)));

@@ -55,6 +55,7 @@ const ALLOWED: Readonly<Record<string, string>> = {
   'operations/operator/install/values.ts -> ..': "the chart's default values, likewise",
   'operations/operator/install/monitoring.ts -> ..': 'the alert rules, likewise',
   'operations/protect/backup-objects.ts -> ..': 'the example permissions of backups, likewise',
+  'operations/workload/job-rules.ts -> ..': 'the example Role of backups, likewise',
   'node -> apiserver': 'only the NodeEndpoint contract, which the agent implements',
 };
 
@@ -152,6 +153,7 @@ describe('architecture', () => {
       'movers',
       'backup',
       'changes',
+      'recovery',
       'growth',
       'schedules',
       'operator',

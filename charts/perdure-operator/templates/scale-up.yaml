@@ -8,18 +8,3 @@
   {{- end }}
 {{- end }}
 {{- end }}
-{{- if (.Values.scaleUp).claims }}
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: ClusterRole
-metadata: { name: perdure-rebind-volumes }
-rules:
-  - { apiGroups: [""], resources: [persistentvolumes], verbs: [get, patch] }
-  - { apiGroups: [storage.k8s.io], resources: [storageclasses], verbs: [get] }
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: ClusterRoleBinding
-metadata: { name: perdure-rebind-volumes }
-subjects: [{ kind: ServiceAccount, name: perdure-operator, namespace: {{ quote $.Release.Namespace }} }]
-roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: perdure-rebind-volumes }
-{{- end }}

@@ -24,7 +24,7 @@ import {
   policyFor,
   policySpec,
 } from '../base/data-policy.ts';
-import type { Pod, StatefulSet } from '../base/observed.ts';
+import type { PersistentVolumeClaim, Pod, StatefulSet } from '../base/observed.ts';
 import { nullIfMissing, unlessForbidden } from '../base/reads.ts';
 import {
   FORMER_UIDS_ANNOTATION,
@@ -125,7 +125,7 @@ export async function manifestsFor(client: Client, { set, pods, profile, withSec
   const policies = [policyFor(set.metadata.namespace ?? '', name, [...named, ...others]) ?? []].flat();
   const logins = policies.map((policy) => policySpec(policy).connection.secret?.name);
   const claims = await tryRead(here(PERSISTENT_VOLUME_CLAIMS));
-  const namedClaims = namedClaimsOf(typed, claims);
+  const namedClaims = namedClaimsOf(typed, claims as readonly PersistentVolumeClaim[]);
   // The Roles of earlier releases cannot list schedules, which must not make their backups incomplete.
   const schedules = ((await read(here(BACKUP_SCHEDULES)).catch(unlessForbidden)) ?? []) as readonly BackupSchedule[];
   const deniedSecrets: string[] = [];
@@ -160,7 +160,7 @@ export async function manifestsFor(client: Client, { set, pods, profile, withSec
     unread,
     deniedSecrets,
     claimSizes: claimSizesOf(typed, claims),
-    claimUids: claimUidsOf(typed, claims),
+    claimUids: claimUidsOf(typed, claims as readonly PersistentVolumeClaim[]),
   };
 }
 

@@ -15,10 +15,10 @@ import type { RestoreRecord } from '../custody/record.ts';
 import { hasBegunReplacing } from '../custody/record.ts';
 import { accepting, accepts, flagFor } from '../custody/risks.ts';
 import { parkedBindings } from '../custody/swap/bindings.ts';
-import { withProofOf } from '../custody/swap/format-1.ts';
-import { releaseSet } from '../custody/swap/swap.ts';
-import type { VolumeSet } from '../custody/swap/volume-set.ts';
-import { commandFor, replacedIn, unfinishedSwap, volumeNames } from '../custody/swap/volume-set.ts';
+import { releaseSet } from '../custody/swap/release.ts';
+import { withProofOf } from '../custody/volume-sets/evidence.ts';
+import type { VolumeSet } from '../custody/volume-sets/set.ts';
+import { commandFor, migrationIn, replacedIn, unfinishedSwap, volumeNames } from '../custody/volume-sets/set.ts';
 import { relatedSets } from '../workload/database.ts';
 import { liveVersionOf, nameOf, typed } from '../workload/objects.ts';
 import { referenceTo } from '../workload/workload.ts';
@@ -42,7 +42,7 @@ async function checkSuperseded(
   const successor = { namespace: set.namespace, workload: replacedIn(set) };
   const workload = successorText(set);
   const override = `pass ${flagFor('only-copy')}`;
-  if (set.migration?.external !== undefined)
+  if (migrationIn(set)?.external !== undefined)
     throw new OperationError(
       `Perdure does not track the server behind ${workload}, so it cannot tell whether that still has the data of ${options.name}. Check that server and its backups, and then ${override}`,
     );
@@ -82,7 +82,8 @@ async function permitFor(
 ): Promise<Permit<'erase'>> {
   if (accepts(options, 'only-copy')) return lossAccepted(context);
   const permit = await checkSuperseded(context, set, options, abandoned);
-  const { safetyCopy: address, namespace } = set;
+  const { namespace } = set;
+  const address = set.kind === 'workload' ? set.safetyCopy : undefined;
   if (address === undefined) return permit;
   context.report({ kind: 'step', step: 'checksum', description: `read back ${address}` });
   const flaw = await whyCopyIsUnproved(context, { address, namespace }, options.store);

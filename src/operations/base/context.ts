@@ -54,6 +54,8 @@ export interface OperationContext {
   readonly onProgress?: ((progress: Progress) => void) | undefined;
   /** Internal. */
   readonly job?: Job | undefined;
+  /** Internal. */
+  readonly isOperator?: boolean | undefined;
 }
 
 /** A refusal or failure whose message is for the user: what failed, then what to do. */
@@ -110,6 +112,8 @@ export interface Context extends TransferOptions {
   readonly hanging?: Set<string> | undefined;
   /** Runs a command in a helper pod, and aborts its signal if it stalls (workload/pods/stall-watch.ts). */
   watchHelper?<T>(place: HelperPlace, command: (signal: AbortSignal) => Promise<T>): Promise<T>;
+  /** True if the operator makes this call. */
+  readonly isOperator?: boolean | undefined;
   /** Whether this call holds its operation's lock (custody/journal.ts). */
   holdsLock?(): boolean;
   report(progress: Progress): void;
@@ -127,7 +131,7 @@ export type Messages = Pick<Context, 'note' | 'warn' | 'harm'>;
 export const SILENT: Messages = { note() {}, warn() {}, harm() {} };
 
 export function contextOf(
-  { client, clock, random, signal, onProgress, job }: OperationContext,
+  { client, clock, random, signal, onProgress, job, isOperator }: OperationContext,
   { transfer, moverImage }: TransferOptions = {},
 ): Context {
   const warnings: string[] = [];
@@ -152,6 +156,7 @@ export function contextOf(
     transfers: [],
     hanging: new Set(),
     job,
+    isOperator,
     warnings,
     harms,
     report,

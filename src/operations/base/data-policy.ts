@@ -441,3 +441,8 @@ export const protectedLocations = (policy: DataPolicy): readonly DataLocation[] 
 
 /** The condition that is present, and False, while a policy cannot store its locations. */
 export const LOCATED = 'Located';
+
+/** A policy's spec without its defaults. */
+export const writtenSpecOf = (
+  policy: DataPolicy,
+): { readonly sets?: readonly string[]; readonly connection?: Connection } => policy.spec ?? {};

@@ -1,9 +1,9 @@
 // The losses of data in a database's ledger, which `custody/` writes and `why` reads.
 
-import { parsedObject } from '../../base/json.ts';
 import type { KnownData } from './member-facts.ts';
 import type { Observed, StatefulSet } from './observed.ts';
 import { lastingUid } from './set-identity.ts';
+import { decodeLedger } from './stored/ledgers.ts';
 
 export const ledgerName = ({ name }: { readonly name: string }): string => `perdure-history-${name}`;
 
@@ -38,8 +38,8 @@ export function observedLosses(set: StatefulSet, { beside = [], claims }: Observ
     ({ kind, metadata }) =>
       kind === 'ConfigMap' && metadata.namespace === namespace && metadata.name === ledgerName({ name }),
   );
-  const { custody = '{}' } = (record?.data ?? {}) as Readonly<Record<string, string>>;
-  const { losses } = parsedObject<Losses>(custody) ?? {};
+  const decoded = record && decodeLedger<Losses>(record);
+  const losses = decoded?.status === 'read' ? decoded.record.losses : undefined;
   if (!Array.isArray(losses)) return [];
   const volumes = claims
     .filter(

@@ -1,21 +1,16 @@
 // What all changes to a running StatefulSet have in common.
 
-import type { KubeObject } from '../../schema/object.ts';
 import type { PlannedStep } from '../base/context.ts';
 import { type Context, OperationError, type TransferPath } from '../base/context.ts';
-import type { ActionStatus, Connection, DataCopy, PolicyStatus } from '../base/data-policy.ts';
 import type { Member, SetFacts } from '../base/facts/set-facts.ts';
 import type { KnownData } from '../base/member-facts.ts';
 import { listed } from '../base/text.ts';
 import type { Note } from '../base/warning.ts';
 import type { Journal } from '../custody/journal.ts';
-import type { Standing } from '../custody/outcome.ts';
-import type { OperationRecord } from '../custody/record.ts';
 import type { Acceptance } from '../custody/risks.ts';
-import type { Swap } from '../custody/swap/volume-set.ts';
-import type { ChangedId } from '../databases/converter.ts';
 import type { Permission } from '../workload/permissions.ts';
 import type { WorkloadKind } from '../workload/workload.ts';
+import type { ChangeState } from './change-record.ts';
 
 export interface ChangeOptions extends Acceptance {
   readonly namespace: string;
@@ -27,7 +22,8 @@ export interface ChangeOptions extends Acceptance {
   readonly confirm?: ((plan: ChangePlan) => Promise<boolean>) | undefined;
   /**
    * How long to wait, each time, for a safety check to pass or for a volume or member to become ready. Default: 15
-   * minutes. Copying data fails only if it makes no progress for three minutes, or for this long if it is given and longer.
+   * minutes. Copying data fails only if it makes no progress: while a member is down for one minute, or for this long
+   * if that is shorter, and otherwise for three minutes, or for this long if that is longer.
    */
   readonly timeoutMs?: number | undefined;
   /**
@@ -82,74 +78,6 @@ export interface ChangeResult extends ChangePlan {
   readonly transfers?: readonly TransferPath[];
 }
 
-/**
- * The member that a change is taking down. The member may still be running, be prepared for a restart, or have stopped.
- * Our finalizer may be keeping its pod from being replaced (see gate/hold.ts).
- */
-export interface Disruption {
-  readonly member: string;
-  readonly uid: string;
-  readonly wasHealthy: boolean;
-  /** The state of the `beforeStop` action that prepared the member. That action has to be undone afterwards. */
-  readonly action?: ActionStatus | undefined;
-  /** Set if the change overrode a DataPolicy's refusal to evict the member. Names the policy that was annotated. */
-  readonly overrides?: string | undefined;
-  readonly copy?: DataCopy | undefined;
-  /** The new claim to which the member's memory was saved, because its own volume had no room. */
-  readonly savedTo?: string | undefined;
-}
-
-/**
- * The progress of a change, as saved in its journal (a ConfigMap). Each field is written before the step that it
- * describes begins. The journal is stored in users' clusters, so later Perdure releases must be able to read it.
- */
-export interface ChangeState extends OperationRecord {
-  readonly command: string;
-  /** Earlier observations of the database, for the safety checks. They stand in for a DataPolicy's status. */
-  readonly memory?: Pick<PolicyStatus, 'history' | 'formats' | 'members'> | undefined;
-  /** What worked before the change. It must work again at the end. */
-  readonly standing?: Standing | undefined;
-  readonly disruption?: Disruption | undefined;
-  /**
-   * Present while the volumes of the stopped member are being swapped. In the phase `undoing`, the member is getting
-   * its own volumes back, because it may have run on them since.
-   */
-  readonly swap?: Swap | undefined;
-  /** The leader that was asked to step down. */
-  readonly formerLeader?: string;
-  readonly keptVolumes?: readonly string[];
-  /** How the safety checks log in while members have an outdated password in their environment. */
-  readonly login?: Pick<Connection, 'username' | 'secret'> | undefined;
-  /** The StatefulSet that the safety checks look at, if the change affects several StatefulSets of one database. */
-  readonly focus?: string | undefined;
-  /** Present while the StatefulSet is being deleted and recreated. */
-  readonly replacing?: { readonly uid: string; readonly before: KubeObject } | undefined;
-  /** The manifest to which a failed restart returns. */
-  readonly former?: KubeObject | undefined;
-  /** The managedFields to restore once the StatefulSet has been patched. */
-  readonly managedFields?: KubeObject['metadata']['managedFields'] | undefined;
-  /** The address of the backup from before an upgrade. */
-  readonly backup?: string | undefined;
-  /** Present while all members are switching to new volumes. */
-  readonly cutOver?: CutOverState | undefined;
-}
-
-export interface CutOverState {
-  /** The ID of the new `VolumeSet`. */
-  readonly id: string;
-  /** The identity of the converted or migrated data. */
-  readonly identity?: string | undefined;
-  readonly changedId?: ChangedId | undefined;
-  /** What the old volumes held when they were copied, and how to read that again. */
-  readonly copied?: {
-    readonly digests: Readonly<Record<string, string>>;
-    /** The directory of each volume that the digests cover. Default: all of it. */
-    readonly directory?: string | undefined;
-    readonly checksums?: boolean | undefined;
-    readonly moverImage?: string | undefined;
-  };
-}
-
 /** A member's restart during this change. `healthyAt` and `crashedAt` are readings of the monotonic clock. */
 type Restart = ChangeResult['restarts'][number] & {
   readonly healthyAt: number;
@@ -171,7 +99,7 @@ export interface Run {
   /** By follower: the member that keeps its log for it. The hold ends with this process, so the journal has no record. */
   readonly keptLogs: Map<string, { readonly source: string; release(): Promise<void> }>;
   /** The history that the ledger had when the run began. */
-  readonly recalled: readonly KnownData[];
+  recalled: readonly KnownData[];
 }
 
 export interface Step extends PlannedStep {

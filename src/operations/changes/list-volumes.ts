@@ -14,7 +14,8 @@ import { nullIfMissing, unlessForbidden } from '../base/reads.ts';
 import { FORMER_UIDS_ANNOTATION } from '../base/set-identity.ts';
 import { listed } from '../base/text.ts';
 import { POLICY_ANNOTATION } from '../custody/swap/bindings.ts';
-import { setName, setsIn, VOLUME_SET_LABEL } from '../custody/swap/volume-set.ts';
+import { setName, VOLUME_SET_LABEL } from '../custody/volume-sets/set.ts';
+import { setsIn } from '../custody/volume-sets/store.ts';
 import { readNodeUsage } from '../why/inspect.ts';
 import { nameOf, typed } from '../workload/objects.ts';
 import { templateNames } from '../workload/volumes.ts';
@@ -177,7 +178,7 @@ export async function listVolumes(
           };
     return {
       ...{ namespace: own, claim: name, volume: spec.volumeName ?? null, storageClass: spec.storageClassName ?? null },
-      ...{ size: capacityOf(claim), state: stateOf(claim, pod, set, keptAs), usage },
+      ...{ size: capacityOf(claim as PersistentVolumeClaim), state: stateOf(claim, pod, set, keptAs), usage },
       owner: keptAs ?? (set && `sts/${nameOf(set)}`) ?? stores.get(key) ?? (pod && ownerOf(pod)) ?? null,
       daysUntilFull: daysUntilFull(claim, usage, clock.now()),
     };

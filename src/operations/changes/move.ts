@@ -23,8 +23,8 @@ import {
   refuse,
   type Work,
 } from './change.ts';
+import { changeMembers } from './change-members.ts';
 import type { View } from './gate/view.ts';
-import { runChange } from './run.ts';
 import { planTemplates } from './set/templates.ts';
 import {
   confines,
@@ -145,5 +145,9 @@ export function move(options: MoveOptions, context: OperationContext): Promise<C
     member,
     claim,
   });
-  return runChange(context, options, { operation: 'move', command, plan: (run, view) => plan(run, view, options) });
+  return changeMembers(context, options, {
+    details: { operation: 'move' },
+    command,
+    plan: (run, view) => plan(run, view, options),
+  });
 }

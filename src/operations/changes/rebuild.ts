@@ -6,13 +6,14 @@ import { noted } from '../base/warning.ts';
 import { accepts, flagFor } from '../custody/risks.ts';
 import { bindingOf, successorOf } from '../custody/swap/bindings.ts';
 import { newSetId } from '../custody/swap/swap.ts';
-import { commandFor, setsIn, type VolumeSet } from '../custody/swap/volume-set.ts';
+import type { VolumeSet } from '../custody/volume-sets/set.ts';
+import { commandFor } from '../custody/volume-sets/set.ts';
+import { setsIn } from '../custody/volume-sets/store.ts';
 import { restartOf } from '../databases/day-two.ts';
 import { leadersOf } from '../policy/snapshot.ts';
 import {
   type ChangeOptions,
   type ChangeResult,
-  type ChangeState,
   inSequence,
   memberOf,
   type Run,
@@ -20,12 +21,13 @@ import {
   type Step,
   type Work,
 } from './change.ts';
+import { changeMembers } from './change-members.ts';
+import type { ChangeState } from './change-record.ts';
 import { planStops } from './gate/evict.ts';
 import type { Judge } from './gate/judge.ts';
 import { judgeRebuild } from './gate/judge-rebuild.ts';
 import { untilHealthy } from './gate/restart.ts';
 import { hasPolicy, type View } from './gate/view.ts';
-import { runChange } from './run.ts';
 import { comparison, planSeeding } from './seed/plan.ts';
 import { isRecent, isUnreadySince } from './volumes/first-start.ts';
 import { checkNewClaims } from './volumes/quota.ts';
@@ -68,7 +70,8 @@ const IN_NEWER_TERM = ['OnlyCopy', 'MemberTermOutdated'];
  * member has not been Ready since.
  */
 function maySync(kept: VolumeSet, { name, pod }: Member, { claims = [] }: RebuildOptions, now: number): boolean {
-  if (!kept.isRebuilt || kept.member !== name || kept.isOutdated) return false;
+  if (kept.kind !== 'member' || kept.member !== name) return false;
+  if (kept.replacement !== 'rebuild' || kept.phase === 'outdated') return false;
   const replaced = kept.bindings.map(({ claim }) => claim.metadata.name);
   if (!claims.every((template) => replaced.includes(`${template}-${name}`))) return false;
   return isRecent(kept, now) || isUnreadySince(kept, pod);
@@ -85,7 +88,7 @@ async function plan(run: Run, view: View, options: RebuildOptions, earlier: Chan
   const syncing = (await setsIn(run.context, options.namespace)).findLast((each) =>
     maySync(each, member, options, snapshot.now),
   );
-  if (syncing !== undefined || earlier?.keptVolumes?.length) {
+  if (syncing !== undefined || earlier?.keptVolumes.length) {
     const description = `wait until ${name} has caught up on the volume that it got earlier`;
     const risks = syncing === undefined ? [] : [`to start over, first go back: ${commandFor('use', syncing)}`];
     const sync: Step = { name: 'sync', description, run: (within) => untilHealthy(within, name) };
@@ -152,8 +155,8 @@ export function rebuild(options: RebuildOptions, context: OperationContext): Pro
     claim: claims?.join(),
     discard: accepts(options, 'replica-data'),
   });
-  return runChange(context, options, {
-    operation: 'rebuild',
+  return changeMembers(context, options, {
+    details: { operation: 'rebuild' },
     isRepair: true,
     command,
     plan: (run, view, earlier) => plan(run, view, options, earlier),

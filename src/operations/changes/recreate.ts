@@ -5,15 +5,16 @@ import type { KubeObject } from '../../schema/object.ts';
 import { commandLine } from '../base/commands.ts';
 import { contextOf, type OperationContext } from '../base/context.ts';
 import { RECREATING_ANNOTATION } from '../base/facts/operations.ts';
+import type { PersistentVolumeClaim } from '../base/observed.ts';
 import { listed } from '../base/text.ts';
 import { noted } from '../base/warning.ts';
 import { accepts, flagFor } from '../custody/risks.ts';
+import { requestOf } from '../custody/swap/bindings.ts';
 import { claimsIn } from '../custody/swap/rebind.ts';
 import { dataImage } from '../policy/snapshot.ts';
 import { lossByTemplate } from '../policy/template-loss.ts';
 import { isClaimOf } from '../workload/claims.ts';
 import { detached, nameOf, typed } from '../workload/objects.ts';
-import type { ChangeState } from './change.ts';
 import {
   type ChangeOptions,
   type ChangeResult,
@@ -24,17 +25,19 @@ import {
   type Step,
   type Work,
 } from './change.ts';
+import { changeMembers } from './change-members.ts';
+import type { ChangeState } from './change-record.ts';
+import { detailsOf, noteDetails, saveDetails } from './change-record.ts';
 import { whyBusy } from './gate/judge.ts';
 import { steadyCheck } from './gate/restart.ts';
 import { givenImage, type View } from './gate/view.ts';
-import { runChange } from './run.ts';
 import { changedFields, displacedPaths, hasOtherService, lacksClaims, merged } from './set/compare.ts';
 import { planConnections } from './set/plan-connections.ts';
 import { admitted, permissionsToReplace, replaceSet, whyNotReplaceable } from './set/replace.ts';
 import { formerManifest, isOnDelete, RestartUndone, withoutRollout } from './set/revert.ts';
 import { undoRestart } from './set/undo-restart.ts';
 import { planPods, restoreStrategy } from './set/update-pods.ts';
-import { capacityOf, planGrowth, requestOf } from './volumes/grow.ts';
+import { capacityOf, planGrowth } from './volumes/grow.ts';
 
 export interface RecreateOptions extends ChangeOptions {
   /** The desired StatefulSet. Its name and replica count are ignored. */
@@ -74,8 +77,9 @@ function checkKeepsData({ set, snapshot }: View, wanted: KubeObject, allowUnmoun
 async function planClaims(run: Run, view: View, wanted: KubeObject): Promise<Work> {
   const all = (await claimsIn(run.context, run.options.namespace)).filter(({ status }) => status?.phase === 'Bound');
   const parts: Work[] = [];
-  for (const template of (wanted.spec.volumeClaimTemplates ?? []) as readonly KubeObject[]) {
-    const [size, { storageClassName }] = [requestOf(template), template.spec];
+  for (const template of (wanted.spec.volumeClaimTemplates ?? []) as readonly PersistentVolumeClaim[]) {
+    const size = requestOf(template);
+    const { storageClassName } = template.spec;
     const claims = all.filter((claim) => isClaimOf(typed(wanted), nameOf(template), nameOf(claim)));
     const small = claims.filter((claim) => compareQuantity(capacityOf(claim), size) < 0);
     const other = claims.filter(
@@ -93,7 +97,7 @@ async function planClaims(run: Run, view: View, wanted: KubeObject): Promise<Wor
 }
 
 async function plan(run: Run, view: View, options: RecreateOptions, earlier?: ChangeState): Promise<Work> {
-  run.journal.state = { ...run.journal.state, former: earlier?.former };
+  noteDetails(run, 'recreate', { former: detailsOf(earlier, 'recreate')?.former });
   const { set, snapshot } = view;
   const given = await admitted(run, options.manifest);
   const wanted = merged(detached(set), given);
@@ -126,7 +130,7 @@ async function plan(run: Run, view: View, options: RecreateOptions, earlier?: Ch
     name: 'recreate',
     description,
     async run(within) {
-      if (isHeld && !isUnfinished) await within.journal.save({ former: formerManifest(set, wanted) });
+      if (isHeld && !isUnfinished) await saveDetails(within, 'recreate', { former: formerManifest(set, wanted) });
       await replaceSet(within, change);
     },
   };
@@ -160,8 +164,8 @@ async function warnIfHeld({ namespace, name, manifest }: RecreateOptions, contex
 }
 
 const apply = (options: RecreateOptions, context: OperationContext): Promise<ChangeResult> =>
-  runChange(context, options, {
-    operation: 'recreate',
+  changeMembers(context, options, {
+    details: { operation: 'recreate', former: undefined },
     command: commandLine('recreate -f FILE', options),
     plan: (run, view, earlier) => plan(run, view, options, earlier),
     undo: undoRestart,

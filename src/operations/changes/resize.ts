@@ -1,18 +1,19 @@
 import { canonicalQuantity, compareQuantity, quantityValue } from '../../base/quantity.ts';
-import type { KubeObject } from '../../schema/object.ts';
 import { commandLine } from '../base/commands.ts';
 import type { OperationContext } from '../base/context.ts';
+import type { PersistentVolumeClaim } from '../base/observed.ts';
 import { unlessForbidden } from '../base/reads.ts';
 import { noted } from '../base/warning.ts';
+import { requestOf } from '../custody/swap/bindings.ts';
 import { classOf } from '../custody/swap/preflight.ts';
 import { claimsIn } from '../custody/swap/rebind.ts';
 import { isClaimOf } from '../workload/claims.ts';
 import { nameOf } from '../workload/objects.ts';
 import { type ChangeOptions, type ChangeResult, inSequence, NO_WORK, type Run, refuse, type Work } from './change.ts';
+import { changeMembers } from './change-members.ts';
 import type { View } from './gate/view.ts';
-import { runChange } from './run.ts';
 import { planTemplates } from './set/templates.ts';
-import { capacityOf, planGrowth, requestOf } from './volumes/grow.ts';
+import { capacityOf, planGrowth } from './volumes/grow.ts';
 import { moveOf, planMoves, planRechecks } from './volumes/plan-moves.ts';
 import type { CopyOptions, Relocation } from './volumes/relocate.ts';
 import { checkUnshared, claimsOfMember, planManifests, select } from './volumes/selection.ts';
@@ -34,7 +35,7 @@ export interface ResizeOptions extends ChangeOptions, CopyOptions {
  * - It must grow if its capacity is smaller. The request would mislead, because a failed expansion leaves it raised.
  * - It must shrink if its request is larger. The capacity would mislead, because a driver may round it up.
  */
-function directionOf(claim: KubeObject, size: string): 'grow' | 'shrink' | null {
+function directionOf(claim: PersistentVolumeClaim, size: string): 'grow' | 'shrink' | null {
   const [capacity, request] = [capacityOf(claim), requestOf(claim)].map((each) => compareQuantity(each, size));
   return capacity === -1 ? 'grow' : request === 1 ? 'shrink' : null;
 }
@@ -54,7 +55,8 @@ async function plan(run: Run, view: View, options: ResizeOptions): Promise<Work>
   if (templates.length > 1) refuse(`choose one of the volumeClaimTemplates ${templates.join(', ')} with --claim`);
   if (named.length > 1) refuse(`choose one of the claims ${named.join(', ')} with --claim`);
   for (const name of named) await claimInService(run, name);
-  const [growing, moving]: [KubeObject[], Relocation[]] = [[], []];
+  const growing: PersistentVolumeClaim[] = [];
+  const moving: Relocation[] = [];
   for (const claim of await claimsIn(context, options.namespace)) {
     const name = nameOf(claim);
     const isSelected = named.includes(name) || templates.some((template) => isClaimOf(set, template, name));
@@ -98,5 +100,9 @@ async function plan(run: Run, view: View, options: ResizeOptions): Promise<Work>
 export function resize(options: ResizeOptions, context: OperationContext): Promise<ChangeResult> {
   const { name, to, claim, move, keepTemplate } = options;
   const command = commandLine(`resize sts/${name}`, options, { to, claim, move, 'keep-template': keepTemplate });
-  return runChange(context, options, { operation: 'resize', command, plan: (run, view) => plan(run, view, options) });
+  return changeMembers(context, options, {
+    details: { operation: 'resize' },
+    command,
+    plan: (run, view) => plan(run, view, options),
+  });
 }

@@ -9,7 +9,6 @@ import { commandLine } from '../base/commands.ts';
 import { type OperationContext, OperationError } from '../base/context.ts';
 import { listed, namesOf } from '../base/text.ts';
 import { noted } from '../base/warning.ts';
-import { recover } from '../custody/recover.ts';
 import { refuseUnlessAccepted } from '../custody/risks.ts';
 import { annotationAdvice } from '../members/recognize.ts';
 import { recognizeWorkload } from '../workload/advice.ts';
@@ -18,7 +17,6 @@ import { deniedAmong, permissions } from '../workload/permissions.ts';
 import {
   type ChangeOptions,
   type ChangeResult,
-  type ChangeState,
   inSequence,
   NO_WORK,
   type Run,
@@ -26,6 +24,9 @@ import {
   type Step,
   type Work,
 } from './change.ts';
+import { changeMembers } from './change-members.ts';
+import type { ChangeState } from './change-record.ts';
+import { noteDetails } from './change-record.ts';
 import { rereadIfUnhealthy } from './gate/patience.ts';
 import type { View } from './gate/view.ts';
 import { chooseAccount } from './passwords/accounts.ts';
@@ -66,7 +67,6 @@ import {
   writeSecret,
 } from './passwords/steps.ts';
 import { rewrittenUrls } from './passwords/urls.ts';
-import { runChange } from './run.ts';
 
 export interface RotateOptions extends ChangeOptions {
   /** The account. Default: the administrator. */
@@ -247,19 +247,17 @@ async function plan(run: Run, view: View, options: RotateOptions, earlier: Chang
   const record = saved && (await reconcile(run, saved, fresh, options));
   const password = options.password ?? saved?.new;
   const isInPlace =
-    record === null && (password === undefined ? earlier?.phase === 'committed' : password === fresh.old);
+    record === null && (password === undefined ? earlier?.replacement?.kind === 'password' : password === fresh.old);
   const hasBegun = record !== null && (await resume(run, record, fresh, password));
   const stored = `Secret ${recordName(fresh.secret)}`;
-  const recovery =
-    record &&
-    recover({ phase: 'prepared' }, { isWanted: password !== record.old, replacement: 'valid', isDisplaced: hasBegun });
-  const reverses = record !== null && recovery === 'undo';
-  if (record !== null && recovery === 'discard')
+  const isCalledOff = record !== null && password === record.old;
+  const reverses = isCalledOff && hasBegun;
+  if (isCalledOff && !hasBegun)
     return stepOf(record, 'cancel', `delete ${stored}, whose new password no member has`, deleteRecord);
   const asked: Rotation = reverses
     ? { ...record, old: record.new, new: record.old, published: undefined, isRecovery: true }
     : (record ?? (isInPlace ? fresh : { ...fresh, new: password ?? fresh.new }));
-  if (hasBegun) run.journal.state = { ...run.journal.state, login: gateLogin(record) };
+  if (hasBegun) noteDetails(run, 'rotate', { login: gateLogin(record) });
   const sets = allSetsOf(asked);
   const read = hasBegun || sets.length > 1 ? await viewsOf(run, sets, { query: true }) : [view];
   const views: View[] = [];
@@ -358,8 +356,8 @@ async function plan(run: Run, view: View, options: RotateOptions, earlier: Chang
 /** Changes an account's password in the database, then in its Secret, and restarts the members that need it. @throws OperationError */
 export function rotate(options: RotateOptions, context: OperationContext): Promise<ChangeResult> {
   const { name, user, keepOld, restartClients } = options;
-  return runChange(context, options, {
-    operation: 'rotate',
+  return changeMembers(context, options, {
+    details: { operation: 'rotate', login: undefined, focus: undefined },
     command: commandLine(`rotate sts/${name}`, options, {
       user,
       'keep-old': keepOld,

@@ -11,31 +11,36 @@ import { deleteIfMarked } from '../custody/created.ts';
 import { beforeCopying, converted, withStates } from '../custody/decide.ts';
 import { updateLedger } from '../custody/ledger.ts';
 import { externalServer } from '../custody/migration/external.ts';
-import { liveRivals } from '../custody/migration/sides.ts';
 import { neverServed } from '../custody/permits.ts';
-import { type Remains, recover } from '../custody/recover.ts';
+import type { SeenSwap } from '../custody/recover.ts';
+import { recoveryOf, remainsOf } from '../custody/recover.ts';
 import { accepts } from '../custody/risks.ts';
 import { exchangesOf } from '../custody/swap/bindings.ts';
+import { releaseSet } from '../custody/swap/release.ts';
 import { isCommitted, withoutLost } from '../custody/swap/run-swap.ts';
-import { isMeantFor, releaseSet, startMigrated, swapVolumes, undoSwap } from '../custody/swap/swap.ts';
+import { isMeantFor, startIncoming, swapVolumes } from '../custody/swap/swap.ts';
+import { undoSwap } from '../custody/swap/use-set.ts';
+import { hooksOf } from '../custody/volume-sets/hooks.ts';
+import type { Migration, Swap, VolumeSet, WholeSet } from '../custody/volume-sets/set.ts';
 import {
   commandFor,
-  forgetSet,
-  type Migration,
+  isWhole,
+  migrationIn,
   parkedName,
   replacedIn,
-  type Swap,
   setName,
-  setsIn,
-  type VolumeSet,
+  swapsAmong,
   volumeNames,
-} from '../custody/swap/volume-set.ts';
+} from '../custody/volume-sets/set.ts';
+import { finishSwap, forgetSecrets, setsIn } from '../custody/volume-sets/store.ts';
 import { Movers } from '../movers/mover.ts';
 import { VOLUMES } from '../movers/mover-pod.ts';
-import { addressOf, liveVersionOf, nameOf, putObject, restoreManagers, typed } from '../workload/objects.ts';
+import { addressOf, liveVersionOf, nameOf, restoreManagers, typed } from '../workload/objects.ts';
 import { HelperLost } from '../workload/pods/lost.ts';
 import { referenceTo } from '../workload/workload.ts';
-import type { CutOverState, Run } from './change.ts';
+import type { Run } from './change.ts';
+import type { CutOver } from './change-record.ts';
+import { cutOverIn } from './change-record.ts';
 import { digestOf, isWhollyRead } from './volumes/copy.ts';
 import { withStallLimit } from './wait.ts';
 
@@ -48,7 +53,8 @@ export const startedAgain = ({ options }: Run): OperationError =>
 type Comparison = 'unchanged' | 'partly-read' | 'may-differ';
 
 /** Compares the old volumes with what they held when they were copied. They must have been swapped out. */
-async function compareWithCopy(run: Run, kept: VolumeSet, { copied }: CutOverState): Promise<Comparison> {
+async function compareWithCopy(run: Run, kept: WholeSet, { copy }: CutOver): Promise<Comparison> {
+  const copied = copy?.source;
   if (copied === undefined) return 'may-differ';
   const mounts = Object.keys(copied.digests).map((claim, index) => ({
     volume: `old-${index}`,
@@ -72,20 +78,25 @@ async function compareWithCopy(run: Run, kept: VolumeSet, { copied }: CutOverSta
   }
 }
 
+type Seen = Omit<SeenSwap, 'incoming'>;
+
+const OUTDATED: Seen = { isStarted: false, isCurrent: false };
+
 /** An external server opens what was loaded in one transaction, so only that server knows whether clients have had it. */
-async function loadedData(
-  { context, options, journal }: Run,
+async function observeServer(
+  { context, options }: Run,
   external: NonNullable<Migration['external']>,
-  { identity = '' }: CutOverState,
-): Promise<Remains['replacement']> {
-  if (journal.state.phase !== 'prepared') return 'invalid';
-  const ask = async (): Promise<Remains['replacement']> => {
+  cutOver: CutOver,
+): Promise<Seen> {
+  if (cutOver.phase !== 'prepared') return OUTDATED;
+  const ask = async (): Promise<Seen> => {
     const { member, driver } = await externalServer(context, options.namespace, external);
-    return (await member.text(driver.discard(identity))).trim() === 'opened' ? 'serving' : 'invalid';
+    const outcome = await member.text(driver.discard(cutOver.copy.identity ?? ''));
+    return { isStarted: outcome.trim() === 'opened', isCurrent: false };
   };
   return ask().catch((error: unknown) =>
     accepts(options, 'later-writes') && !context.signal.aborted
-      ? 'invalid'
+      ? OUTDATED
       : failedTo(
           context,
           `it is not known whether svc/${external.service} has taken writes. Run the command again once it answers, or go back with --accept later-writes`,
@@ -97,17 +108,15 @@ async function loadedData(
  * Completes the swap of the converted volumes if it has begun, and reads their state. They are outdated if the old
  * version has taken writes since it was copied.
  */
-async function convertedData(run: Run, swap: Swap, state: CutOverState): Promise<Remains['replacement']> {
-  const { context, journal } = run;
+async function observeVolumes(run: Run, swap: Swap, state: CutOver): Promise<Seen> {
+  const { context } = run;
   const { incoming, outgoing } = swap;
-  if (incoming.migration?.external !== undefined) return loadedData(run, incoming.migration.external, state);
-  if (!incoming.isUnused) return 'used';
-  if (!(await isCommitted(context, incoming))) return 'invalid';
+  if (incoming.phase !== 'staged' || !(await isCommitted(context, incoming))) return OUTDATED;
   const live = await liveVersionOf(context, incoming.namespace, incoming.workload);
   // Another client may have applied the new version.
   const isRecreated = live !== null && live.metadata.uid !== outgoing.workloadUid;
   const isStarted = isRecreated && !isMeantFor(outgoing, live);
-  if (!isStarted && journal.state.phase !== 'prepared') return 'invalid';
+  if (!isStarted && state.phase !== 'prepared') return OUTDATED;
   const kept = await swapVolumes(context, swap, { isWanted: isStarted || live === null });
   // The database is down. If no mover can check the old volumes, going back to them is safe, and waiting is not.
   const comparison = await compareWithCopy(run, kept, state).catch((error: Error): Comparison => {
@@ -118,56 +127,69 @@ async function convertedData(run: Run, swap: Swap, state: CutOverState): Promise
     return 'may-differ';
   });
   if (comparison === 'may-differ') {
-    if (!isStarted) return 'invalid';
+    if (!isStarted) return OUTDATED;
     context.harm(
       'lost-data',
       `${setName(kept)} may have writes that the new version lacks, because the old version may have run after it was copied`,
     );
   }
   // A migration's final check proves the kept volumes, in the new workload's ledger.
-  if (incoming.migration === undefined || comparison !== 'unchanged')
+  if (incoming.kind !== 'migration' || comparison !== 'unchanged')
     await updateLedger(context, run.options, (ledger) =>
       comparison === 'unchanged'
-        ? beforeCopying(converted(ledger, state.identity), exchangesOf({ incoming, outgoing: kept }), undefined)
+        ? beforeCopying(converted(ledger, state.copy?.identity), exchangesOf({ incoming, outgoing: kept }), undefined)
         : withStates(ledger, volumeNames(kept), 'unique'),
     );
-  return isStarted ? 'serving' : 'valid';
+  return { isStarted, isCurrent: true };
+}
+
+async function observeCutOver(run: Run, swap: Swap, cutOver: CutOver): Promise<Seen> {
+  const { incoming } = swap;
+  // Helm deletes a claim that leaves its chart, so a rollback may have left only the old volumes.
+  const remaining = volumeNames(await withoutLost(run.context, incoming));
+  if (volumeNames(incoming).length > 0 && remaining.length === 0) return OUTDATED;
+  if (cutOver.phase === 'committed') return { isStarted: false, isCurrent: true };
+  const external = migrationIn(incoming)?.external;
+  return external === undefined ? observeVolumes(run, swap, cutOver) : observeServer(run, external, cutOver);
 }
 
 /** Marks a workload that was recreated under its name, so that its backups continue the history of the former one. */
-async function continueHistory(context: Context, { incoming, outgoing }: Swap, state: CutOverState): Promise<void> {
+async function continueHistory(context: Context, { incoming, outgoing }: Swap, state: CutOver): Promise<void> {
   const { namespace, workload } = incoming;
   const isNamesake = referenceTo(typed(workload)) === referenceTo(typed(outgoing.workload));
-  const live = isNamesake && !incoming.migration?.external ? await liveVersionOf(context, namespace, workload) : null;
+  const live =
+    isNamesake && !migrationIn(incoming)?.external ? await liveVersionOf(context, namespace, workload) : null;
   if (live === null || outgoing.workloadUid === undefined || lineageOf(live) !== undefined) return;
   const lineage = lineageAfter({
     former: { metadata: { ...outgoing.workload.metadata, uid: outgoing.workloadUid } },
     uid: lastingUid(live) ?? '',
-    changedId: state.changedId,
+    changedId: state.copy?.changedId,
     time: rfc3339(context.clock.now()),
   });
   const annotations = { [LINEAGE_ANNOTATION]: JSON.stringify(lineage) };
   await context.client.patch(addressOf(live, namespace), nameOf(live), 'merge', { metadata: { annotations } });
 }
 
-async function startNewVersion({ context, journal }: Run, swap: Swap): Promise<void> {
-  const { namespace, workload } = swap.incoming;
-  await journal.save({ phase: 'committed', keptVolumes: [setName(swap.outgoing)] });
+async function startNewVersion({ context, journal }: Run, swap: Swap, cutOver: CutOver): Promise<void> {
+  const { incoming, outgoing } = swap;
+  const { namespace, workload } = incoming;
+  const { kind, id, copy } = cutOver;
+  await journal.save({ replacement: { kind, phase: 'committed', id, copy }, keptVolumes: [setName(outgoing)] });
   const live = await liveVersionOf(context, namespace, workload);
   // Keep a StatefulSet that another client has applied for the new version. One for the old version cannot start.
-  const isForOldVersion = live !== null && isMeantFor(swap.outgoing, live);
-  if (isForOldVersion || (await liveRivals(context, swap.incoming)).length > 0) await swapVolumes(context, swap);
-  if (swap.incoming.migration !== undefined) await startMigrated(context, swap);
-  else if (live === null || isForOldVersion) await putObject(context, namespace, workload);
+  const isForOldVersion = live !== null && isMeantFor(outgoing, live);
+  if (isForOldVersion || (await hooksOf(incoming).hasRival(context))) await swapVolumes(context, swap);
+  const isInPlace = live !== null && !isForOldVersion;
+  await startIncoming(context, swap, isInPlace ? [] : [workload]);
   // A killed run may have created the StatefulSet, but not yet given its fields back to their managers.
-  else if (deepEqual(live.spec, workload.spec)) await restoreManagers(context, namespace, workload);
-  await continueHistory(context, swap, journal.state.cutOver!);
-  await forgetSet(context, swap.incoming);
+  if (isInPlace && deepEqual(live.spec, workload.spec)) await restoreManagers(context, namespace, workload);
+  await continueHistory(context, swap, cutOver);
+  await finishSwap(context, swap);
 }
 
 /** `kept` has the converted volumes, if they were not deleted. */
 function warnOfUndo({ context }: Run, incoming: VolumeSet, kept: VolumeSet | undefined): void {
-  const undone = `the ${incoming.migration ? 'migration' : 'upgrade'} is undone: ${referenceTo(typed(replacedIn(incoming)))} has its former image and volumes`;
+  const undone = `the ${incoming.kind === 'migration' ? 'migration' : 'upgrade'} is undone: ${referenceTo(typed(replacedIn(incoming)))} has its former image and volumes`;
   if (kept === undefined) return void context.warn('unfinished', undone);
   context.warn(
     'unfinished',
@@ -180,22 +202,19 @@ function warnOfUndo({ context }: Run, incoming: VolumeSet, kept: VolumeSet | und
   );
 }
 
-async function endSwap(run: Run, incoming: VolumeSet, outgoing: VolumeSet | undefined): Promise<void> {
+async function endSwap(run: Run, cutOver: CutOver, incoming: WholeSet, swap: Swap | undefined): Promise<void> {
   const { context, journal } = run;
-  const { phase, cutOver: state, created, token } = journal.state;
+  const { created, token } = journal.state;
   // These pods only read the old volumes, so the database need not wait until their nodes have stopped them.
   for (const pod of created.filter(({ target }) => target.resource === 'pods'))
     await deleteIfMarked(context, pod, token);
-  let replacement: Remains['replacement'] = incoming.isUnused ? 'invalid' : 'used';
-  // Helm deletes a claim that leaves its chart, so a rollback may have left only the old volumes.
-  const isDeleted = volumeNames(incoming).length > 0 && volumeNames(await withoutLost(context, incoming)).length === 0;
-  if (outgoing !== undefined && !isDeleted)
-    replacement = phase === 'committed' ? 'valid' : await convertedData(run, { incoming, outgoing }, state!);
-  const recovery = recover({ phase }, { isWanted: true, replacement, isDisplaced: outgoing !== undefined });
-  if (recovery === 'finish') return startNewVersion(run, { incoming, outgoing: outgoing! });
+  const seen = swap === undefined ? OUTDATED : await observeCutOver(run, swap, cutOver);
+  const replacement = remainsOf(cutOver, { ...seen, incoming });
+  const recovery = recoveryOf(cutOver, { isWanted: true, replacement, isDisplaced: swap !== undefined });
+  if (recovery === 'finish') return startNewVersion(run, swap!, cutOver);
   // The copy no longer counts, so that a later run does not go forward from a half-finished undo.
-  await journal.save({ phase: 'preparing', cutOver: { id: incoming.id } });
-  if (recovery === 'undo') return warnOfUndo(run, incoming, await undoSwap(context, outgoing!, incoming.reason));
+  await journal.save({ replacement: { kind: 'cut-over', phase: 'preparing', id: incoming.id } });
+  if (recovery === 'undo') return warnOfUndo(run, incoming, await undoSwap(context, swap!.outgoing, incoming.reason));
   if (recovery === 'discard') await releaseSet(context, incoming, neverServed(incoming));
   warnOfUndo(run, incoming, recovery === 'leave' ? incoming : undefined);
 }
@@ -203,13 +222,14 @@ async function endSwap(run: Run, incoming: VolumeSet, outgoing: VolumeSet | unde
 /** Finishes or undoes the cut-over that the journal records, and returns whether the new version has been started. */
 export async function settleCutOver(run: Run): Promise<boolean> {
   const { context, options, journal } = run;
-  const { cutOver: state } = journal.state;
-  if (state === undefined) return false;
+  const cutOver = cutOverIn(journal.state);
+  if (cutOver === undefined) return false;
   const sets = await setsIn(context, options.namespace);
-  const incoming = sets.find(({ id }) => id === state.id);
-  const outgoing = sets.find(({ replacedBy }) => replacedBy === state.id);
-  if (incoming !== undefined) await endSwap(run, incoming, outgoing);
-  const isStarted = journal.state.phase === 'committed';
-  await journal.save({ phase: 'preparing', cutOver: undefined });
+  const incoming = sets.filter(isWhole).find(({ id }) => id === cutOver.id);
+  const swap = swapsAmong(sets).find((each) => each.incoming === incoming);
+  if (incoming === undefined) await forgetSecrets(context, options.namespace, cutOver.id);
+  else await endSwap(run, cutOver, incoming, swap);
+  const isStarted = cutOverIn(journal.state)?.phase === 'committed';
+  await journal.save({ replacement: undefined });
   return isStarted;
 }

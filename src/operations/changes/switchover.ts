@@ -14,12 +14,13 @@ import { PolicyReader } from '../policy/reader.ts';
 import { allMembers } from '../policy/sets.ts';
 import { leadersOf, type PolicySnapshot, reportOf, whyUnhealthy } from '../policy/snapshot.ts';
 import { type ChangeOptions, type ChangeResult, memberOf, NO_WORK, type Run, refuse, type Work } from './change.ts';
+import { changeMembers } from './change-members.ts';
+import { detailsOf, noteDetails } from './change-record.ts';
 import { complete, requestSwitchover, untilSucceeded } from './gate/actions.ts';
 import { whyBusy } from './gate/judge.ts';
 import { rereadIfUnhealthy } from './gate/patience.ts';
 import { endDisruption, untilHealthy } from './gate/restart.ts';
 import { databaseOf, look, type View } from './gate/view.ts';
-import { runChange } from './run.ts';
 import { waitUntil } from './wait.ts';
 
 export interface SwitchoverOptions extends ChangeOptions {
@@ -98,8 +99,8 @@ async function switchOver(run: Run, from: string, to: string | undefined, outcom
   const choice = choose(await withCordons(run, view), to);
   if (choice?.leader.name !== from) refuse(`${from} has lost the lead in the meantime`);
   const { leader, request } = choice;
+  noteDetails(run, 'switchover', { formerLeader: from });
   await run.journal.save({
-    formerLeader: from,
     disruption: { member: from, uid: leader.pod?.metadata.uid ?? '', wasHealthy: true },
   });
   await (request === undefined ? stepDown(run, view, leader) : requestSwitchover(run, view, request));
@@ -139,12 +140,12 @@ export function planSwitchover(
 export async function switchover(options: SwitchoverOptions, context: OperationContext): Promise<ChangeResult> {
   const { name, to } = options;
   const outcome: Outcome = {};
-  const result = await runChange(context, options, {
-    operation: 'switchover',
+  const result = await changeMembers(context, options, {
+    details: { operation: 'switchover', formerLeader: undefined },
     needsHealth: true,
     command: commandLine(`switchover sts/${name}`, options, { to }),
     async plan(run, view, earlier) {
-      const work = planSwitchover(view, to, earlier?.formerLeader, outcome);
+      const work = planSwitchover(view, to, detailsOf(earlier, 'switchover')?.formerLeader, outcome);
       const loss = work === NO_WORK ? undefined : await databaseOf(run).lossInSwitchover(view, outcome.leader!);
       return loss === undefined ? work : refuse(loss);
     },

@@ -21,9 +21,11 @@ import { PROFILES } from '../members/index.ts';
 import { responds } from '../members/verdicts.ts';
 import { dataImage, leadersOf, type PolicySnapshot, reportOf } from '../policy/snapshot.ts';
 import { hasMembers, isSharded, readPartners } from '../workload/partners.ts';
-import { type ChangeResult, type ChangeState, inSequence, NO_WORK, type Run, refuse, type Work } from './change.ts';
+import { type ChangeResult, inSequence, NO_WORK, type Run, refuse, type Work } from './change.ts';
+import { changeMembers } from './change-members.ts';
+import type { ChangeState } from './change-record.ts';
+import { backupIn, noteDetails } from './change-record.ts';
 import { givenImage, type View } from './gate/view.ts';
-import { runChange } from './run.ts';
 import { planMajor, planStart } from './upgrade/conversion/plan.ts';
 import { whyUnfit } from './upgrade/fitness.ts';
 import { giveUp } from './upgrade/give-up.ts';
@@ -165,12 +167,9 @@ async function plan(
   const present = dataImage(snapshot.facts.set, snapshot);
   const begun = resumedBy(image, snapshot);
   const rules = releaseRules(snapshot);
-  run.journal.state = {
-    ...run.journal.state,
-    backup: begun?.backup ?? (image === present ? earlier?.backup : undefined),
-  };
+  noteDetails(run, 'upgrade', { backup: begun?.backup ?? (image === present ? backupIn(earlier) : undefined) });
   if (!/^[\w][\w./:@-]*$/.test(image)) refuse(`"${image}" is not the name of an image`);
-  if (earlier?.keptVolumes?.length && image === present) return planStart({ image, series: undefined });
+  if (earlier?.keptVolumes.length && image === present) return planStart({ image, series: undefined });
   const rollout = begun ?? newRollout(view, options);
   const { from, to } = rollout;
   const wanted =
@@ -280,8 +279,8 @@ export function wayBackFrom(
 export async function upgrade(options: UpgradeOptions, context: OperationContext): Promise<UpgradeResult> {
   let planned: { readonly run: Run; readonly work: Upgrade; readonly view: View } | undefined;
   let hasPartners = false;
-  const result = await runChange(context, options, {
-    operation: 'upgrade',
+  const result = await changeMembers(context, options, {
+    details: { operation: 'upgrade', backup: undefined, managedFields: undefined },
     command: commandLine(`upgrade sts/${options.name}`, options, {
       image: options.image,
       pgdata: options.pgdata,
@@ -310,7 +309,7 @@ export async function upgrade(options: UpgradeOptions, context: OperationContext
     await resumeBackups(planned.run.context, [{ namespace: options.namespace, set: planned.view.snapshot.facts.set }], {
       wereLost: false,
     });
-  const { backup } = planned?.run.journal.state ?? {};
+  const backup = backupIn(planned?.run.journal.state);
   const whole = backupMethodOf(planned?.view.snapshot.profile)?.partial ? undefined : backup;
   const wayBack = result.done
     ? wayBackFrom(result, planned?.work.back, whole, options.keyFile, hasPartners)

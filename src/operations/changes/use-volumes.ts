@@ -12,17 +12,14 @@ import { readLedger } from '../custody/ledger.ts';
 import { checkNotMigrated } from '../custody/migration/sides.ts';
 import { accepts, flagFor } from '../custody/risks.ts';
 import { parkedBindings } from '../custody/swap/bindings.ts';
-import { withProofOf } from '../custody/swap/format-1.ts';
 import { warnOfNamedClaims } from '../custody/swap/immutable-fields.ts';
 import { resyncs } from '../custody/swap/replica-sets.ts';
 import { checkWhole } from '../custody/swap/run-swap.ts';
-import { replacedIn, setName, setsIn, type VolumeSet, volumeNames } from '../custody/swap/volume-set.ts';
-import {
-  checkMayServe,
-  checkWorkloadVolumes,
-  type UsedVolumes,
-  useWorkloadVolumes,
-} from '../custody/use-kept-volumes.ts';
+import { checkWorkloadVolumes, type UsedVolumes, useWorkloadVolumes } from '../custody/use-kept-volumes.ts';
+import { withProofOf } from '../custody/volume-sets/evidence.ts';
+import type { MemberSet, VolumeSet } from '../custody/volume-sets/set.ts';
+import { replacedIn, setName, volumeNames } from '../custody/volume-sets/set.ts';
+import { setsIn } from '../custody/volume-sets/store.ts';
 import { rulesOf } from '../databases/day-two.ts';
 import { seriesOf, versionIn } from '../databases/upgrade-paths.ts';
 import { allMembers } from '../policy/sets.ts';
@@ -36,23 +33,15 @@ import {
 } from '../policy/snapshot.ts';
 import { nameOf, typed } from '../workload/objects.ts';
 import { referenceTo } from '../workload/workload.ts';
-import {
-  type ChangePlan,
-  type ChangeState,
-  inSequence,
-  memberOf,
-  type Run,
-  refuse,
-  type Step,
-  type Work,
-} from './change.ts';
+import { type ChangePlan, inSequence, memberOf, type Run, refuse, type Step, type Work } from './change.ts';
+import { changeMembers } from './change-members.ts';
+import type { ChangeState } from './change-record.ts';
 import { planStops } from './gate/evict.ts';
 import { startsFailover } from './gate/failover.ts';
 import type { Judge } from './gate/judge.ts';
 import { steadyCheck } from './gate/restart.ts';
 import type { View } from './gate/view.ts';
 import { expectOlderData } from './memory.ts';
-import { runChange } from './run.ts';
 import { isUnreadySince } from './volumes/first-start.ts';
 import { gateBackTo, restartOnVolumes } from './volumes/restart-on.ts';
 import { checkSwap } from './volumes/swap.ts';
@@ -88,11 +77,12 @@ interface Return {
 }
 
 /** @throws OperationError if the database could lose writes when the member returns to the `kept` volumes */
-function checkWrites(member: Member, snapshot: PolicySnapshot, kept: VolumeSet, { discard, isLost }: Return): void {
+function checkWrites(member: Member, snapshot: PolicySnapshot, kept: MemberSet, { discard, isLost }: Return): void {
   const { name, pod } = member;
   // Clients can write to a Ready member that is not a follower, even if it is unhealthy.
   const serves = whyUnavailable(member, snapshot) === null && reportOf(name, snapshot)?.role !== 'follower';
-  const hasServed = kept.isOutdated || (serves && !kept.isRebuilt) || whyUnhealthy(member, snapshot) === null;
+  const hasServed =
+    kept.phase === 'outdated' || (serves && kept.replacement === 'copy') || whyUnhealthy(member, snapshot) === null;
   if (hasServed && !isLost)
     refuse(
       `${name} has served from its present volumes, so ${setName(kept)} lacks later writes. Use perdure move to go back with the current data, or mount ${listed(parkedNames(kept))} to read the old files`,
@@ -135,9 +125,9 @@ async function plan(run: Run, view: View, name: string, discard: boolean): Promi
   // already put its volumes back in use.
   const sets = await setsIn(run.context, run.options.namespace);
   const kept = sets.find((each) => setName(each) === name);
-  if (kept === undefined) return undefined;
+  if (kept?.kind !== 'member') return undefined;
   checkNotMigrated(sets, kept.workload, kept);
-  const member = memberOf(snapshot.facts, kept.member!);
+  const member = memberOf(snapshot.facts, kept.member);
   const hasLostData = snapshot.data?.history?.some(({ lost }) => lost?.params.member === member.name);
   // The only member has no follower that its older data could overwrite, and its present volumes are kept.
   const isAloneAndInDoubt = allMembers(snapshot).length === 1 && (crashed(member) || !(await isSuperseded(run, kept)));
@@ -212,26 +202,28 @@ async function switchVolumes(
   const earlier = kept
     ? null
     : await findJournal<ChangeState>(contextOf(context), { operation: 'change', namespace, workload });
-  if (kept?.member === undefined && earlier?.state.command !== command)
+  const ofMember = kept?.kind === 'member' ? kept : undefined;
+  if (ofMember === undefined && earlier?.state.command !== command)
     return dryRun ? planWorkloadSwitch(options, context, kept) : useWorkloadVolumes(options, context);
-  if (kept !== undefined) checkMayServe(kept);
-  const member = kept?.member ?? earlier?.state.disruption?.member;
+  const member = ofMember?.member ?? earlier?.state.disruption?.member;
   const {
     keptVolumes: [displaced],
     warnings,
     steps,
     downtime,
     risks,
-  } = await runChange(
+  } = await changeMembers(
     context,
     { namespace, name: workload, accept, dryRun },
     {
-      operation: 'use',
+      details: { operation: 'use' },
       isRepair: true,
       command,
       plan: async (run, view) =>
         (await plan(run, view, options.name, discard)) ?? {
-          steps: view.snapshot.facts.members.filter(({ name }) => name === member && !kept?.isRebuilt).map(steadyCheck),
+          steps: view.snapshot.facts.members
+            .filter(({ name }) => name === member && ofMember?.replacement !== 'rebuild')
+            .map(steadyCheck),
         },
     },
   );

@@ -1,7 +1,7 @@
 import { humanDuration } from '../../base/time.ts';
 import { StatusError } from '../../schema/status.ts';
 import { OperationError, pause } from '../base/context.ts';
-import { watchingHelpers } from '../workload/pods/stall-watch.ts';
+import { limitWhileStopped, STALL_MS, watchingHelpers } from '../workload/pods/stall-watch.ts';
 import type { Run } from './change.ts';
 
 const TIMEOUT_MS = 15 * 60_000;
@@ -41,7 +41,10 @@ export async function waitUntil(
 }
 
 /** Returns the run for helper pods that a stopped member may have to wait for. */
-export const withStallLimit = <Own extends Run>(run: Own): Own => ({
-  ...run,
-  context: watchingHelpers(run.context, run.options.timeoutMs),
-});
+export function withStallLimit<Own extends Run>(run: Own): Own {
+  const { journal, options } = run;
+  const isMemberDown = (): boolean => (journal.state.disruption ?? journal.state.replacement) !== undefined;
+  const limitOf = (): number =>
+    isMemberDown() ? limitWhileStopped(options.timeoutMs) : Math.max(STALL_MS, options.timeoutMs ?? 0);
+  return { ...run, context: watchingHelpers(run.context, limitOf) };
+}

@@ -5,6 +5,7 @@ import { PODS } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { isStatus } from '../../schema/status.ts';
 import type { Context } from '../base/context.ts';
+import type { PersistentVolumeClaim } from '../base/observed.ts';
 import { nullIfMissing } from '../base/reads.ts';
 import { RESTORE_ANNOTATION } from '../base/set-identity.ts';
 import { onceQuotaAllows, type QuotaWait } from '../workload/pods/admit.ts';
@@ -13,7 +14,8 @@ import { untilGone } from '../workload/pods/wait.ts';
 import { deleteClaim, deleteObject } from './effects.ts';
 import { createdBy } from './permits.ts';
 import type { Created, JournalState } from './record.ts';
-import { setsIn, VOLUME_SET_LABEL } from './swap/volume-set.ts';
+import { VOLUME_SET_LABEL } from './volume-sets/set.ts';
+import { setsIn } from './volume-sets/store.ts';
 
 /** An operation with a journal: a ConfigMap that outlives the process and lists the objects created so far. */
 export interface Recorded {
@@ -50,7 +52,10 @@ export async function create(run: Recorded, target: Target, object: Named, wait?
 /** Whether a claim has become part of a kept volume set. Only `volumes release` may then delete it. */
 async function isKept(context: Context, { metadata }: KubeObject): Promise<boolean> {
   const id = metadata.labels?.[VOLUME_SET_LABEL];
-  return id !== undefined && (await setsIn(context, metadata.namespace)).some((set) => set.id === id && !set.isUnused);
+  return (
+    id !== undefined &&
+    (await setsIn(context, metadata.namespace)).some((set) => set.id === id && set.phase !== 'staged')
+  );
 }
 
 /**
@@ -61,7 +66,7 @@ export async function deleteIfMarked(
   context: Context,
   { target, name }: Created,
   token: string,
-  onRetained?: (claim: KubeObject) => void,
+  onRetained?: (claim: PersistentVolumeClaim) => void,
 ): Promise<boolean> {
   const { client } = context;
   const object = await client.get<KubeObject>(target, name).catch((error: unknown) =>
@@ -69,11 +74,14 @@ export async function deleteIfMarked(
     isStatus(error, 'Forbidden') ? null : nullIfMissing(error),
   );
   if (object === null || !isMarked(object, token)) return false;
-  if (target.resource === 'persistentvolumeclaims' && (await isKept(context, object))) return false;
-  if (target.resource === 'persistentvolumeclaims' && !(await deleteVolumeWith(context, object))) onRetained?.(object);
-  await (target.resource === 'persistentvolumeclaims'
-    ? deleteClaim(context, object, createdBy(token, object))
-    : deleteObject(context, target, object, createdBy(token, object)));
+  if (target.resource !== 'persistentvolumeclaims') {
+    await deleteObject(context, target, object, createdBy(token, object));
+    return true;
+  }
+  const claim = object as PersistentVolumeClaim;
+  if (await isKept(context, claim)) return false;
+  if (!(await deleteVolumeWith(context, claim))) onRetained?.(claim);
+  await deleteClaim(context, claim, createdBy(token, claim));
   return true;
 }
 

@@ -5,7 +5,7 @@ import { isStatus } from '../../schema/status.ts';
 import type { Context } from '../base/context.ts';
 import { DATA_POLICIES } from '../base/data-policy.ts';
 import type { KnownData } from '../base/member-facts.ts';
-import type { Pod, StatefulSet } from '../base/observed.ts';
+import type { PersistentVolumeClaim, Pod, StatefulSet } from '../base/observed.ts';
 import { ledgerName, lossesOn } from '../base/recorded-loss.ts';
 import { lastingUid } from '../base/set-identity.ts';
 import { memberTransport } from '../members/index.ts';
@@ -49,18 +49,18 @@ export interface Subject {
 
 export const placeOf = ({ namespace, workload }: Subject): Place => ({ namespace, name: nameOf(workload) });
 
-const areBound = (claims: readonly KubeObject[]): readonly KubeObject[] =>
+const areBound = (claims: readonly PersistentVolumeClaim[]): readonly PersistentVolumeClaim[] =>
   claims.filter(({ metadata, spec }) => spec.volumeName && !metadata.deletionTimestamp);
 
 /** For each claim of the workload, the name of its volume. */
 export async function volumesInService(context: Context, { namespace, workload }: Subject) {
   const claims = areBound(claimsOfWorkload(typed(workload), await claimsIn(context, namespace)));
-  return Object.fromEntries(claims.map((each): [string, string] => [nameOf(each), each.spec.volumeName]));
+  return Object.fromEntries(claims.map((each): [string, string] => [nameOf(each), each.spec.volumeName!]));
 }
 
 export async function holdingsOf(context: Context, { namespace, workload }: Subject): Promise<Holdings> {
   const claims = areBound(await claimsIn(context, namespace));
-  const volumesOf = (some: readonly KubeObject[]): string[] => some.map(({ spec }) => spec.volumeName);
+  const volumesOf = (some: readonly PersistentVolumeClaim[]): string[] => some.map(({ spec }) => spec.volumeName!);
   return { volumes: volumesOf(claimsOfWorkload(typed(workload), claims)), existing: volumesOf(claims) };
 }
 

@@ -1,12 +1,15 @@
 // Keeps the volumes of a member whose claims a scale-down deletes. A DataPolicy calls this (policy/departing-volumes.ts).
+
 import type { KubeObject } from '../../schema/object.ts';
 import type { Context, OperationContext } from '../base/context.ts';
+import type { PersistentVolume, PersistentVolumeClaim } from '../base/observed.ts';
 import type { Departure, VolumeKeeper } from '../policy/departing-volumes.ts';
 import { nameOf } from '../workload/objects.ts';
 import { asPolicy, bindingsOf, claimsOf, idOf, record } from './left-claims.ts';
 import { bindingOf, parkedBindings } from './swap/bindings.ts';
 import { rebind, restorePolicies, retain, volumeNamed } from './swap/rebind.ts';
-import { type Binding, setsIn } from './swap/volume-set.ts';
+import type { Binding } from './volume-sets/set.ts';
+import { setsIn } from './volume-sets/store.ts';
 
 async function retainVolumes(context: Context, departure: Departure): Promise<readonly string[]> {
   const bindings = await bindingsOf(context, await claimsOf(context, departure));
@@ -15,11 +18,17 @@ async function retainVolumes(context: Context, departure: Departure): Promise<re
 }
 
 /** The claim may be gone, so it is rebuilt from its volume. */
-function formerBinding(volume: KubeObject): Binding {
+function formerBinding(volume: PersistentVolume): Binding {
   const { claimRef, accessModes, capacity, storageClassName = '', volumeMode } = volume.spec;
-  const spec = { accessModes, storageClassName, volumeMode, resources: { requests: { storage: capacity.storage } } };
+  const spec = { accessModes, storageClassName, volumeMode, resources: { requests: { storage: capacity?.storage } } };
   return bindingOf(
-    { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: { name: claimRef.name }, spec },
+    {
+      apiVersion: 'v1',
+      kind: 'PersistentVolumeClaim',
+      metadata: { name: claimRef?.name },
+      spec,
+      status: {},
+    } as PersistentVolumeClaim,
     volume,
   );
 }

@@ -5,6 +5,7 @@ import type { Client, Target } from '../../client/client.ts';
 import { PERSISTENT_VOLUME_CLAIMS, PODS } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { isStatus } from '../../schema/status.ts';
+import type { StatefulSet } from '../base/observed.ts';
 import { ownObject, type Permit } from './permits.ts';
 
 type Read = Pick<KubeObject, 'metadata'>;
@@ -64,8 +65,8 @@ export const scaleToZero = (
   { metadata }: Read,
   _: Permit<'remove'>,
   spec: object = {},
-): Promise<KubeObject> =>
-  client.patch<KubeObject>(target, metadata.name ?? '', 'merge', {
+): Promise<StatefulSet> =>
+  client.patch<StatefulSet>(target, metadata.name ?? '', 'merge', {
     metadata: { uid: metadata.uid },
     spec: { ...spec, replicas: 0 },
   });

@@ -6,13 +6,18 @@ import { isStatus, StatusError } from '../../schema/status.ts';
 import { type Context, OperationError, pause } from '../base/context.ts';
 import { SILENCE_MS } from '../base/facts/operations.ts';
 import type { ConfigMap } from '../base/observed.ts';
-import { JOURNAL_LABEL, phaseIn, withPhaseStored } from '../base/operation-record.ts';
 import { nullIfMissing, unlessForbidden } from '../base/reads.ts';
+import { whyUnreadable } from '../base/stored/format.ts';
+import { decodeJournal, encodeJournal, JOURNAL_LABEL } from '../base/stored/journals.ts';
+import type { OperationPhase, Stage } from '../base/stored/phases.ts';
+import { assertTransition } from '../base/stored/phases.ts';
 import { relatedSets } from '../workload/database.ts';
 import { deleteUnchanged } from './effects.ts';
 import { ownObject } from './permits.ts';
 import type { JournalState, OperationRecord } from './record.ts';
-import { setsIn, sidesOf, unfinishedSwap } from './swap/volume-set.ts';
+import { sidesOf, unfinishedSwap } from './volume-sets/set.ts';
+import { setsIn } from './volume-sets/store.ts';
+import { requestWatch } from './watch-request.ts';
 
 /** Identifies a journal. There is one journal for each operation and workload. */
 export interface JournalKey {
@@ -43,18 +48,19 @@ export async function findJournal<State>({ client }: Context, key: JournalKey): 
     .get<ConfigMap>({ ...CONFIG_MAPS, namespace }, journalName(key))
     .catch((error: unknown) => (isStatus(error, 'Forbidden') ? null : nullIfMissing(error)));
   if (object === null) return null;
-  const { state, holder = '', updatedAt } = object.data ?? {};
-  if (state === undefined)
-    throw new OperationError(
-      `ConfigMap ${namespace}/${journalName(key)} already exists and is not a ${operation} journal. Rename it`,
-    );
-  const stored = JSON.parse(state);
-  return { object, state: { ...stored, phase: phaseIn(operation, stored) }, holder, updatedAt: Number(updatedAt) };
+  const { holder = '', updatedAt } = object.data ?? {};
+  const decoded = decodeJournal<State>(operation, object);
+  if (decoded.status !== 'read')
+    throw new OperationError(whyUnreadable(`ConfigMap ${namespace}/${journalName(key)}`, decoded));
+  return { object, state: decoded.record, holder, updatedAt: Number(updatedAt) };
 }
+
+/** Begins the holder's name if the operator has taken a journal over. */
+const OPERATOR = 'operator-';
 
 /**
  * Returns the journal that an earlier run left behind, or null if there is none. A journal that was not released is
- * first watched for `SILENCE_MS`, to make sure that the earlier run is dead.
+ * first watched for `SILENCE_MS`, to make sure that the earlier run is dead. A recovery by the operator is waited for.
  * @throws OperationError if the earlier run is still alive
  */
 export async function abandonedJournal<State extends JournalState>(
@@ -62,19 +68,23 @@ export async function abandonedJournal<State extends JournalState>(
   key: JournalKey,
 ): Promise<FoundJournal<State> | null> {
   const { operation, namespace, workload } = key;
-  const first = await findJournal<State>(context, key);
-  if (first === null || first.holder === '') return first;
+  let last = await findJournal<State>(context, key);
+  if (last === null || last.holder === '') return last;
   context.report({ kind: 'waiting', reason: `checking that an earlier ${operation} has ended` });
-  for (let waited = 0; waited < SILENCE_MS; waited += HEARTBEAT_MS) {
+  for (let silentMs = 0; silentMs < SILENCE_MS; ) {
     await pause(context, HEARTBEAT_MS);
-    const now = await findJournal<State>(context, key);
+    const now: FoundJournal<State> | null = await findJournal<State>(context, key);
     if (now === null || now.holder === '') return now;
-    if (now.object.metadata.resourceVersion !== first.object.metadata.resourceVersion)
+    const isAlive = now.object.metadata.resourceVersion !== last.object.metadata.resourceVersion;
+    if (isAlive && !now.holder.startsWith(OPERATOR))
       throw new OperationError(
         `another ${operation} of ${namespace}/${workload} is running, since ${now.state.startedAt}`,
       );
+    if (isAlive) context.report({ kind: 'waiting', reason: 'the operator is bringing the database back' });
+    silentMs = isAlive ? 0 : silentMs + HEARTBEAT_MS;
+    last = now;
   }
-  return first;
+  return last;
 }
 
 /**
@@ -104,6 +114,12 @@ export async function checkNoRival(context: Context, key: JournalKey): Promise<v
     }
 }
 
+/** What the table of transitions knows of a record. A backup has no phases, nor has a change that replaces nothing. */
+function stageOf(state: JournalState): Stage | undefined {
+  const { phase, replacement } = state as { readonly phase?: OperationPhase; readonly replacement?: Stage };
+  return phase === undefined ? replacement : { kind: 'restore', phase };
+}
+
 /** The methods of a client that change something. */
 const EFFECTS = ['create', 'createSub', 'update', 'patch', 'delete', 'exec'];
 
@@ -117,7 +133,10 @@ export class Journal<State extends JournalState> {
   readonly #name: string;
   readonly #key: JournalKey;
   readonly #holder: string;
+  /** Where the operation was when it was last saved. */
+  #stage: Stage | undefined;
   #isHeld = false;
+  #isWatched = false;
   /** The user may not write the journal. Only an operation that replaces nothing goes on without it. */
   #isDenied = false;
   #heartbeat: Timer | undefined;
@@ -132,7 +151,8 @@ export class Journal<State extends JournalState> {
     this.#target = { ...CONFIG_MAPS, namespace: key.namespace };
     this.#key = key;
     this.#name = journalName(key);
-    this.#holder = nameSuffix(context.random, 12);
+    this.#holder = `${context.isOperator ? OPERATOR : ''}${nameSuffix(context.random, 12)}`;
+    this.#stage = stageOf(state);
   }
 
   get isHeld(): boolean {
@@ -162,8 +182,7 @@ export class Journal<State extends JournalState> {
   }
 
   #data(holder: string): Record<string, string> {
-    const state = JSON.stringify(withPhaseStored(this.#key.operation, this.state as Partial<OperationRecord>));
-    return { holder, updatedAt: String(this.#context.clock.now()), state };
+    return { holder, updatedAt: String(this.#context.clock.now()), ...encodeJournal(this.#key.operation, this.state) };
   }
 
   /**
@@ -211,6 +230,9 @@ export class Journal<State extends JournalState> {
     await this.acquire(abandoned);
     if (!this.#isHeld)
       throw new OperationError(`nothing was changed: you may not write ConfigMap ${this.#name}, which is the lock`);
+    if (this.#isWatched) return;
+    this.#isWatched = true;
+    await requestWatch(this.#context, this.#key, this.#holder);
   }
 
   #lose(): void {
@@ -246,8 +268,18 @@ export class Journal<State extends JournalState> {
     this.#renewedAt = sentAt;
   }
 
+  /** Replaces the record of an abandoned operation by that of a new one. */
+  restart(state: State): Promise<void> {
+    this.state = state;
+    this.#stage = undefined;
+    return this.save({});
+  }
+
+  /** @throws Error if the change is no legal transition */
   save(change: Partial<State>): Promise<void> {
+    assertTransition(this.#stage, stageOf({ ...this.state, ...change }));
     this.state = { ...this.state, ...change };
+    this.#stage = stageOf(this.state);
     if (this.lost.signal.aborted) return Promise.reject(this.lost.signal.reason);
     return this.#patch([{ op: 'replace', path: '/data', value: this.#data(this.#holder) }]);
   }

@@ -6,26 +6,20 @@ import type { Pod } from '../base/observed.ts';
 import { unlessForbidden } from '../base/reads.ts';
 import { listed } from '../base/text.ts';
 import { uidsOf } from '../workload/claims.ts';
-import { nameOf, typed } from '../workload/objects.ts';
+import { nameOf } from '../workload/objects.ts';
 import { MOVER_LABEL, podsIn } from '../workload/pods/claims.ts';
 import { referenceTo } from '../workload/workload.ts';
 import { abandonedJournal, checkNoRival } from './journal.ts';
 import type { RestoreRecord } from './record.ts';
 import type { Acceptance } from './risks.ts';
-import { parkedBindings } from './swap/bindings.ts';
+import { parkedBindings, requestOf } from './swap/bindings.ts';
 import { type SwapLock, withSwapLock } from './swap/lock.ts';
 import { missingPermission } from './swap/preflight.ts';
 import { claimsIn, whyLost } from './swap/rebind.ts';
 import { deletePod, holdersOf } from './swap/stop.ts';
-import {
-  setName,
-  setsIn,
-  sidesOf,
-  unfinishedSwap,
-  type VolumeSet,
-  volumesCommand,
-  workloadNamedIn,
-} from './swap/volume-set.ts';
+import type { MemberSet, VolumeSet } from './volume-sets/set.ts';
+import { setName, sidesOf, unfinishedSwap, volumesCommand, workloadNamedIn } from './volume-sets/set.ts';
+import { setsIn } from './volume-sets/store.ts';
 
 export interface KeptVolumes {
   readonly name: string;
@@ -57,7 +51,7 @@ export interface UseVolumesOptions extends VolumesOptions {
 
 export function isSwapping(set: VolumeSet, all: readonly VolumeSet[]): boolean {
   const neighbours = all.filter(({ namespace }) => namespace === set.namespace);
-  return sidesOf(unfinishedSwap(neighbours, nameOf(set.workload))).includes(set);
+  return sidesOf(unfinishedSwap(neighbours, nameOf(set.workload))).some((side) => side === set);
 }
 
 /** Lists kept volumes, oldest first, in one namespace or in all. */
@@ -73,14 +67,14 @@ export async function listKeptVolumes(
     return {
       name: setName(set),
       namespace: set.namespace,
-      workload: referenceTo(typed(set.workload)),
+      workload: referenceTo(set.workload),
       keptAt: set.createdAt,
       reason: set.reason,
       state: isSwapping(set, sets) ? 'Swapping' : state,
       claims: parkedBindings(set).map(({ claim, volume }) => ({
         name: nameOf(claim),
         volume: volume!.name,
-        size: claim.spec.resources.requests.storage,
+        size: requestOf(claim),
       })),
     };
   });
@@ -158,11 +152,7 @@ export async function locked<T>(
  * because the StatefulSet recreates a deleted claim. Only the real replacement lists the old claim's UID among its
  * former UIDs.
  */
-export async function isReplacementGone(
-  context: Context,
-  { namespace, member, bindings }: VolumeSet,
-): Promise<boolean> {
-  if (member === undefined) return false;
+export async function isReplacementGone(context: Context, { namespace, bindings }: MemberSet): Promise<boolean> {
   const claims = await claimsIn(context, namespace);
   return bindings.some(({ claim: old }) => {
     const live = claims.find((each) => nameOf(each) === nameOf(old));

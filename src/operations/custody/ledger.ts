@@ -4,13 +4,15 @@
 
 import { deepEqual, parsedObject } from '../../base/json.ts';
 import { CONFIG_MAPS } from '../../client/resources.ts';
-import type { KubeObject } from '../../schema/object.ts';
 import { isStatus } from '../../schema/status.ts';
 import type { Context } from '../base/context.ts';
+import { OperationError } from '../base/context.ts';
 import type { KnownData } from '../base/member-facts.ts';
 import type { ConfigMap } from '../base/observed.ts';
 import { nullIfMissing } from '../base/reads.ts';
 import { type Loss, ledgerName } from '../base/recorded-loss.ts';
+import { whyUnreadable } from '../base/stored/format.ts';
+import { decodeLedger, encodeLedger } from '../base/stored/ledgers.ts';
 import { deleteUnchanged } from './effects.ts';
 import type { FileSample } from './file-sample.ts';
 import type { Standing } from './outcome.ts';
@@ -84,15 +86,18 @@ const RETRIES = 5;
 
 const targetOf = ({ namespace }: Place) => ({ ...CONFIG_MAPS, namespace });
 
-/** `status` holds the history as in a DataPolicy's status. A record of format 1 has no other key. */
-function parse(record: KubeObject | null): Ledger {
+/** `status` holds the history as in a DataPolicy's status. The earliest ledgers have no other key. */
+function parse(record: ConfigMap | null): Ledger {
   if (record === null) return EMPTY;
-  const { status = '', custody = '{}' } = (record.data ?? {}) as Readonly<Record<string, string>>;
-  const [{ history }, rest] = [parsedObject<Ledger>(status) ?? ({} as Ledger), parsedObject<Ledger>(custody)];
-  return Array.isArray(history) && rest ? { ...EMPTY, ...rest, history } : { ...EMPTY, isDamaged: true };
+  const { namespace, name } = record.metadata;
+  const decoded = decodeLedger<Ledger>(record);
+  if (decoded.status === 'later') throw new OperationError(whyUnreadable(`ConfigMap ${namespace}/${name}`, decoded));
+  const { history } = parsedObject<Ledger>(record.data?.status ?? '') ?? {};
+  const isWhole = decoded.status === 'read' && Array.isArray(history);
+  return isWhole ? { ...EMPTY, ...decoded.record, history } : { ...EMPTY, isDamaged: true };
 }
 
-const read = ({ client }: Context, place: Place): Promise<KubeObject | null> =>
+const read = ({ client }: Context, place: Place): Promise<ConfigMap | null> =>
   client.get<ConfigMap>(targetOf(place), ledgerName(place)).catch(nullIfMissing);
 
 export const readLedger = async (context: Context, place: Place): Promise<Ledger> => parse(await read(context, place));
@@ -110,7 +115,7 @@ function dataOf({
   if (history.length + losses.length === 0 && !keepsVolumes && (shortfall ?? rehearsed) === undefined) return undefined;
   return {
     status: JSON.stringify({ history }),
-    custody: JSON.stringify({ losses, volumes, successor, shortfall, rehearsed }),
+    custody: encodeLedger({ losses, volumes, successor, shortfall, rehearsed }),
   };
 }
 

@@ -1,12 +1,12 @@
 // Keeps the claims of a member that has left its database under other names, so that a later scale-up starts it empty.
 // A DataPolicy calls this (policy/scale-up/run.ts). No volume is deleted or written to.
+
 import { createHash } from 'node:crypto';
 import { rfc3339Micro } from '../../base/time.ts';
 import { PODS } from '../../client/resources.ts';
-import type { KubeObject } from '../../schema/object.ts';
 import { kubectl } from '../base/commands.ts';
 import { type Context, contextOf, type OperationContext } from '../base/context.ts';
-import type { Pod } from '../base/observed.ts';
+import type { PersistentVolumeClaim, Pod } from '../base/observed.ts';
 import { nullIfMissing } from '../base/reads.ts';
 import type { Departure } from '../policy/departing-volumes.ts';
 import type { KeepClaims, LeftClaims } from '../policy/scale-up/run.ts';
@@ -21,12 +21,16 @@ import { withSwapLock } from './swap/lock.ts';
 import { checkSwappable, missingPermission, whyNoNewVolumes } from './swap/preflight.ts';
 import { claimsIn, rebind, restorePolicies, volumeOf } from './swap/rebind.ts';
 import { isCommitted } from './swap/run-swap.ts';
-import { type Binding, createSet, forgetSet, setsIn, type VolumeSet } from './swap/volume-set.ts';
+import type { Binding, VolumeSet } from './volume-sets/set.ts';
+import { createSet, forgetSet, setsIn } from './volume-sets/store.ts';
 
 export const idOf = ({ member, since }: Pick<LeftClaims, 'member' | 'since'>): string =>
   `${createHash('sha256').update(`${member} ${since}`).digest('hex').slice(0, 5)}-old`;
 
-export async function claimsOf(context: Context, { set, member }: Departure): Promise<readonly KubeObject[]> {
+export async function claimsOf(
+  context: Context,
+  { set, member }: Departure,
+): Promise<readonly PersistentVolumeClaim[]> {
   const names = templateNames(set).map((template) => `${template}-${member}`);
   return (await claimsIn(context, set.metadata.namespace ?? '')).filter((claim) => names.includes(nameOf(claim)));
 }
@@ -38,22 +42,20 @@ export async function record(
   bindings: readonly Binding[],
 ): Promise<VolumeSet> {
   const kept: VolumeSet = {
+    kind: 'readable',
+    phase: 'kept',
     namespace: set.metadata.namespace ?? '',
     id,
     createdAt: rfc3339Micro(context.clock.now()),
     reason: `${member} had left the database in a scale-down`,
-    workload: detached(set as unknown as KubeObject),
-    member,
-    isOnlyReadable: true,
+    workload: detached(set),
     bindings,
-    templates: [],
-    objects: [],
   };
   await createSet(context, kept);
   return kept;
 }
 
-export const bindingsOf = (context: Context, claims: readonly KubeObject[]): Promise<readonly Binding[]> =>
+export const bindingsOf = (context: Context, claims: readonly PersistentVolumeClaim[]): Promise<readonly Binding[]> =>
   Promise.all(claims.map(async (each) => bindingOf(successorOf(each), await volumeOf(context, each), each)));
 
 /** Deletes the member's pod, if `holdsData` says that it is not a new one. */
@@ -103,10 +105,10 @@ export async function asPolicy<T>(
   { set, policy }: Departure,
   work: (context: Context) => Promise<T>,
 ): Promise<T | string> {
-  const context = contextOf(given);
+  const context = contextOf({ ...given, isOperator: true });
   const { namespace = '', name: workload = '' } = set.metadata;
   const missing = await missingPermission(context, namespace);
-  if (missing !== undefined) return `${missing}. Install the operator with the value scaleUp.claims`;
+  if (missing !== undefined) return `${missing}. Install the operator with the value recovery or scaleUp.claims`;
   const command = kubectl(namespace, 'wait', '--for=condition=Settled', `datapolicy/${policy}`);
   const lock = { namespace, workload, command };
   const journal = await abandonedJournal<RestoreRecord>(context, { ...lock, operation: 'restore' });

@@ -3,11 +3,12 @@
 import type { Target } from '../../client/client.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import type { Context } from '../base/context.ts';
+import type { PersistentVolume, PersistentVolumeClaim } from '../base/observed.ts';
 import { RESTORE_ANNOTATION } from '../base/set-identity.ts';
 import { nameOf } from '../workload/objects.ts';
 import type { Verdict } from './decide.ts';
 import type { JournalState, RestoreRecord } from './record.ts';
-import type { VolumeSet } from './swap/volume-set.ts';
+import type { VolumeSet } from './volume-sets/set.ts';
 
 const ALLOWS = Symbol('allows');
 
@@ -64,7 +65,7 @@ export const underLock = ({ holdsLock }: Context): Permit<'remove'> =>
   granted(holdsLock?.() === true, 'it does not hold the lock');
 
 /** For a claim that has no volume, or whose volume outlives it. */
-export function volumeOutlives(claim: KubeObject, volume: KubeObject | null): Permit<'erase'> {
+export function volumeOutlives(claim: PersistentVolumeClaim, volume: PersistentVolume | null): Permit<'erase'> {
   const isBound = volume !== null && volume.spec.claimRef?.uid === claim.metadata.uid;
   return granted(
     !isBound || volume.spec.persistentVolumeReclaimPolicy === 'Retain',
@@ -72,8 +73,8 @@ export function volumeOutlives(claim: KubeObject, volume: KubeObject | null): Pe
   );
 }
 
-export const neverServed = ({ id, isUnused }: VolumeSet): Permit<'erase'> =>
-  granted(isUnused === true, `a workload may have had the volumes ${id}`);
+export const neverServed = ({ id, phase }: VolumeSet): Permit<'erase'> =>
+  granted(phase === 'staged', `a workload may have had the volumes ${id}`);
 
 /** For kept volumes or a copy whose data the database is seen to have. */
 export const superseded = ({ kind }: Pick<Verdict, 'kind'>): Permit<'erase'> =>

@@ -4,10 +4,11 @@ import { CONFIG_MAPS, RESOURCE_QUOTAS } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import type { Context } from '../base/context.ts';
 import { whyNoPodFits } from '../base/facts/pod-quota.ts';
-import type { ResourceQuota } from '../base/observed.ts';
+import type { PersistentVolumeClaim, ResourceQuota } from '../base/observed.ts';
 import { nullIfMissing, unlessForbidden } from '../base/reads.ts';
 import { ledgerName } from '../base/recorded-loss.ts';
 import type { Place } from './ledger.ts';
+import { requestOf } from './swap/bindings.ts';
 
 export interface Demand {
   readonly storageClass: string | undefined;
@@ -18,7 +19,7 @@ export interface Demand {
 const STORAGE_RESOURCE =
   /^(?:(.+)\.storageclass\.storage\.k8s\.io\/|count\/)?(requests\.storage|persistentvolumeclaims)$/;
 
-function whyExceeded({ metadata, status }: KubeObject, demands: readonly Demand[]): string | undefined {
+function whyExceeded({ metadata, status }: ResourceQuota, demands: readonly Demand[]): string | undefined {
   for (const [key, hard] of Object.entries<string>(status?.hard ?? {})) {
     const [, storageClass, resource] = STORAGE_RESOURCE.exec(key) ?? [];
     const counted = demands.filter((each) => resource && (storageClass ?? each.storageClass) === each.storageClass);
@@ -30,9 +31,9 @@ function whyExceeded({ metadata, status }: KubeObject, demands: readonly Demand[
   return undefined;
 }
 
-export const demandOf = ({ spec }: KubeObject): Demand => ({
-  storageClass: spec.storageClassName,
-  bytes: quantityValue(spec.resources.requests.storage),
+export const demandOf = (claim: PersistentVolumeClaim): Demand => ({
+  storageClass: claim.spec.storageClassName,
+  bytes: quantityValue(requestOf(claim)),
   claims: 1,
 });
 
@@ -46,7 +47,7 @@ const POD = { group: '', plural: 'pods' };
  * counting them. All pods must have the defaults of admission.
  */
 export function whyPodsExceed(
-  quota: KubeObject,
+  quota: ResourceQuota,
   pods: readonly KubeObject[],
   stopped: readonly KubeObject[],
 ): string | undefined {
@@ -81,7 +82,8 @@ export const whyOverQuota = async (
 async function whyNoConfigMapsFit(context: Context, namespace: string, more: number): Promise<string | undefined> {
   for (const { metadata, status } of await quotasIn(context, namespace))
     for (const key of ['configmaps', 'count/configmaps']) {
-      const [hard, used = '0'] = [status?.hard?.[key], status?.used?.[key]];
+      const hard = status?.hard?.[key];
+      const used = status?.used?.[key] ?? '0';
       if (hard !== undefined && quantityValue(used) + more > quantityValue(hard))
         return `ResourceQuota ${metadata.name} limits ${key} to ${hard}; ${used} is used, and ${more} more is needed`;
     }

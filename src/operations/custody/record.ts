@@ -2,7 +2,7 @@
 
 import type { Target } from '../../client/client.ts';
 import type { KnownData } from '../base/member-facts.ts';
-import type { OperationPhase } from '../base/operation-record.ts';
+import type { OperationPhase } from '../base/stored/phases.ts';
 
 export interface Created {
   readonly target: Target;
@@ -19,23 +19,48 @@ export interface JournalState {
 
 /** The record of a restore or change. */
 export interface OperationRecord extends JournalState {
-  readonly phase: OperationPhase;
   /** The command that finishes or undoes it. */
-  readonly command?: string | undefined;
+  readonly command: string | undefined;
 }
 
+/**
+ * - `test`: into a temporary namespace, which no client uses.
+ * - `create`: where the workload does not exist.
+ * - `swap`: in place, on new volumes.
+ * - `overwrite`: in place, on the present volumes.
+ * - `lock`: no restore at all. Another command that swaps volumes holds the same lock.
+ */
+export type RestoreProgress =
+  | {
+      readonly mode: 'test' | 'create' | 'lock';
+      readonly swap?: undefined;
+      readonly replaced?: undefined;
+      readonly safetyCopy?: undefined;
+    }
+  | {
+      readonly mode: 'swap';
+      readonly swap: SwapState;
+      readonly replaced?: undefined;
+      /** The backup of the data that was replaced, once it has been read back. */
+      readonly safetyCopy: string | undefined;
+    }
+  | {
+      readonly mode: 'overwrite';
+      readonly swap?: undefined;
+      /** Undefined until the workload is about to stop. */
+      readonly replaced: Replaced | undefined;
+      readonly safetyCopy: string | undefined;
+    };
+
 /** The record of an operation that gives a whole workload other data. */
-export interface RestoreRecord extends OperationRecord {
-  /** Identifies the data that is being restored. Empty if the journal is only a lock. */
-  readonly id: string;
-  readonly path: string;
-  readonly test: boolean;
-  readonly logPieces: number;
-  /** For an in-place restore, the backup of the data that was replaced. */
-  readonly safetyCopy?: string | undefined;
-  readonly replaced?: Replaced | undefined;
-  readonly swap?: SwapState | undefined;
-}
+export type RestoreRecord = OperationRecord &
+  RestoreProgress & {
+    readonly phase: OperationPhase;
+    /** Identifies the data that is being restored. */
+    readonly id: string;
+    readonly path: string;
+    readonly logPieces: number;
+  };
 
 /** Whether a restore may have stopped the workload, or replaced its data. */
 export const hasBegunReplacing = ({ phase, replaced }: RestoreRecord): boolean =>
@@ -53,6 +78,8 @@ interface SwapState {
    * has stopped, undoing the swap does not bring that data back. It must be loaded from `RestoreRecord.safetyCopy`.
    */
   readonly volatilePod?: string | undefined;
+  /** The workload's replica count. Set once its first member has started, and the others can copy it. */
+  readonly replicas?: number | undefined;
 }
 
 /**

@@ -1,7 +1,6 @@
 import { expect, it } from 'vitest';
-import { phaseIn, withPhaseStored } from '../base/operation-record.ts';
 import { createdBy, neverServed, ownObject, savedElsewhere, superseded, underLock, volumeOutlives } from './permits.ts';
-import { recover } from './recover.ts';
+import { recoveryOf, remainsOf } from './recover.ts';
 
 const PHASES = ['preparing', 'prepared', 'committed', 'undoing'];
 const ALL = PHASES.flatMap((phase) =>
@@ -9,7 +8,7 @@ const ALL = PHASES.flatMap((phase) =>
     [true, false].flatMap((isWanted) =>
       [true, false].map((isDisplaced) => {
         const remains = { replacement, isWanted, isDisplaced };
-        return { phase, ...remains, recovery: recover({ phase }, remains) };
+        return { phase, ...remains, recovery: recoveryOf({ phase }, remains) };
       }),
     ),
   ),
@@ -41,13 +40,14 @@ it.each([
 });
 
 it.each([
-  ['restore', { swap: {} }, PHASES],
-  ['change', { swap: {} }, ['prepared', 'undoing']],
-  ['change', { cutOver: { copied: {} } }, ['preparing', 'prepared', 'committed']],
-  ['change', {}, ['preparing', 'committed']],
-])('the journal of a %s with %j keeps each phase', (operation, fields, phases) => {
-  const stored = (phase) => JSON.parse(JSON.stringify(withPhaseStored(operation, { ...fields, phase })));
-  expect(phases.map((phase) => phaseIn(operation, stored(phase)))).toEqual(phases);
+  ['prepared', 'staged', { isStarted: true }, 'serving'],
+  ['prepared', 'kept', { isCurrent: true }, 'used'],
+  ['committed', undefined, { isCurrent: true }, 'used'],
+  ['committed', 'staged', { isCurrent: true }, 'valid'],
+  ['prepared', undefined, { isCurrent: true }, 'valid'],
+  ['prepared', 'staged', {}, 'invalid'],
+])('a swap that is %s, with incoming volumes that are %s and %j, has left them %s', (phase, record, seen, remains) => {
+  expect(remainsOf({ phase }, { incoming: record && { phase: record }, ...seen })).toBe(remains);
 });
 
 const claim = { metadata: { name: 'data-db-0', uid: 'a' } };
@@ -57,7 +57,7 @@ it.each([
   ['an object without the mark', () => createdBy('token', claim)],
   ['a stop without the lock', () => underLock({})],
   ['a claim whose volume goes with it', () => volumeOutlives(claim, { spec: { claimRef: { uid: 'a' } } })],
-  ['volumes that may have served', () => neverServed({ id: 'a-old' })],
+  ['volumes that may have served', () => neverServed({ id: 'a-old', phase: 'kept' })],
   ['volumes without a proof', () => superseded({ kind: 'unsaved' })],
   ['a wipe without a safety copy', () => savedElsewhere({ holdsLock: () => true }, {})],
 ])('there is no permit for %s', (_, ask) => {

@@ -1,9 +1,8 @@
 // Puts kept volumes back into service for a whole workload.
 
 import { DEPLOYMENTS, STATEFUL_SETS } from '../../client/resources.ts';
-import type { KubeObject } from '../../schema/object.ts';
 import { type Context, contextOf, lending, type OperationContext, OperationError } from '../base/context.ts';
-import type { Deployment, StatefulSet } from '../base/observed.ts';
+import type { StatefulSet } from '../base/observed.ts';
 import { nullIfMissing } from '../base/reads.ts';
 import { reason } from '../base/reason.ts';
 import { listed, shellQuote } from '../base/text.ts';
@@ -39,25 +38,28 @@ import { checkWhole, hasAllVolumes, isCommitted } from './swap/run-swap.ts';
 import { checkServicesFollow } from './swap/services.ts';
 import { checkSharedPositions, sharedPositionsOf } from './swap/shared-positions.ts';
 import { whyReplicaMayLead } from './swap/stale-replicas.ts';
-import { useSet } from './swap/swap.ts';
+import { useSet } from './swap/use-set.ts';
 import { whyStopMayLoseData } from './swap/volatile-data.ts';
-import {
-  commandFor,
-  forgetSet,
-  replacedIn,
-  type Swap,
-  setName,
-  unfinishedSwap,
-  type VolumeSet,
-  workloadNamedIn,
-} from './swap/volume-set.ts';
 import { checkWayBack } from './swap/way-back.ts';
 import { unfinishedWork } from './unfinished.ts';
+import { hooksOf } from './volume-sets/hooks.ts';
+import type { Swap, VolumeSet, WholeSet } from './volume-sets/set.ts';
+import {
+  commandFor,
+  isWhole,
+  migrationIn,
+  replacedIn,
+  setName,
+  unfinishedSwap,
+  volumeNames,
+  workloadNamedIn,
+} from './volume-sets/set.ts';
+import { forgetSet } from './volume-sets/store.ts';
 
 /** @throws OperationError if a running replica has data that its restart would discard */
 async function checkReplicas(context: Context, { namespace, workload }: VolumeSet): Promise<void> {
   const current = await liveVersionOf(context, namespace, workload);
-  const why = current && (await examineReplicas(context, { set: typed(current), profile: undefined }));
+  const why = current && (await examineReplicas(context, { set: current, profile: undefined }));
   if (why)
     throw new OperationError(
       `nothing was changed: ${why}. Save what you need, and then pass ${flagFor('replica-data')}`,
@@ -73,7 +75,7 @@ async function checkOtherSide(context: Context, set: VolumeSet): Promise<void> {
     'next-step',
     reason(
       'ManifestsDiffer',
-      { subject: referenceTo(typed(set.workload)), fields: ['manifests'], command: 'perdure migrate' },
+      { subject: referenceTo(set.workload), fields: ['manifests'], command: 'perdure migrate' },
       (p) =>
         `${p.subject} returns with the manifests and the data that it had. Go back to those manifests in your release too`,
     ),
@@ -87,30 +89,31 @@ export interface UsedVolumes {
 }
 
 /** @throws OperationError if the volumes are only kept to be read */
-export function checkMayServe(set: VolumeSet): void {
-  if (set.isOnlyReadable)
-    throw new OperationError(`${setName(set)} cannot return to service: ${set.reason}. Mount its claims to read it`);
+function asWhole(set: VolumeSet): WholeSet {
+  if (isWhole(set)) return set;
+  throw new OperationError(`${setName(set)} cannot return to service: ${set.reason}. Mount its claims to read it`);
 }
 
 /** @throws OperationError if stopping the workload would do harm that the user has not accepted */
 async function checkUse(
   context: Context,
-  set: VolumeSet,
+  set: WholeSet,
   sets: readonly VolumeSet[],
   options: UseVolumesOptions,
 ): Promise<void> {
   const isUnfinished = isSwapping(set, sets);
   checkNotMigrated(sets, replacedIn(set), set);
-  if (!set.migration && !isUnfinished) await checkNoSuccessor(context, set.namespace, set.workload);
+  if (set.kind !== 'migration' && !isUnfinished) await checkNoSuccessor(context, set.namespace, set.workload);
   const inService = { ...set, workload: replacedIn(set) };
-  const workload = referenceTo(typed(inService.workload));
-  if (set.isUnused)
+  const workload = referenceTo(inService.workload);
+  if (set.phase === 'staged')
     throw new OperationError(`${options.name} belongs to an unfinished restore. Run that restore again`);
-  checkMayServe(set);
-  if (set.migration?.own.length === 0)
+  if (!hooksOf(set).hasWorkload)
     throw new OperationError(
       `${options.name} stands for an external server, and has no volumes. See: perdure why -n ${set.namespace}`,
     );
+  if (volumeNames(set).length === 0 && !isUnfinished)
+    throw new OperationError(`${options.name} has no volumes. To delete its record: ${commandFor('release', set)}`);
   const danger = await whyReplicaMayLead(context, set);
   if (danger !== undefined) {
     // During an unfinished swap the workload is down, and a refusal would leave it down. In that case, only warn.
@@ -132,13 +135,13 @@ async function checkUse(
   const current = isUnfinished ? null : await liveVersionOf(context, set.namespace, inService.workload);
   if (current === null) return;
   await checkCanStop(context, current);
-  await checkSharedPositions(context, typed(current));
-  await checkWayBack(context, typed(current));
+  await checkSharedPositions(context, current);
+  await checkWayBack(context, current);
   await checkNoRevokedPassword(context, set, current);
-  if (set.migration !== undefined) return checkOtherSide(context, set);
-  await checkReplicaSets(context, typed(current));
-  await checkServicesFollow(context, typed(current), typed(set.workload), set.objects);
-  warnOfImmutableFields(context, typed(set.workload), typed(current));
+  if (set.kind === 'migration') return checkOtherSide(context, set);
+  await checkReplicaSets(context, current);
+  await checkServicesFollow(context, current, set.workload, set.objects);
+  warnOfImmutableFields(context, set.workload, current);
   await warnOfNamedClaims(context, set);
 }
 
@@ -157,7 +160,7 @@ async function otherLockOf(context: Context, set: VolumeSet): Promise<(() => Pro
 /** Helm deletes a claim that leaves its chart. @throws OperationError if that has left a swap with nothing to finish */
 async function endIfDeleted(context: Context, { incoming, outgoing }: Swap): Promise<void> {
   if ((await hasAllVolumes(context, incoming)) || (await isCommitted(context, outgoing))) return;
-  const { external } = outgoing.migration ?? {};
+  const { external } = migrationIn(outgoing) ?? {};
   for (const each of [incoming, ...(external ? [outgoing] : [])]) await forgetSet(context, each);
   const rest = external
     ? `The server behind svc/${external.service} still has its data, but may admit only superusers`
@@ -166,16 +169,17 @@ async function endIfDeleted(context: Context, { incoming, outgoing }: Swap): Pro
 }
 
 /** Returns the volumes that `set` has replaced. */
-async function putIntoService({ context, set, sets, takeOver, commit }: Locked, options: UseVolumesOptions) {
+async function putIntoService({ context, set: found, sets, takeOver, commit }: Locked, options: UseVolumesOptions) {
   const { namespace, name } = options;
   const workload = workloadNamedIn(name);
-  if (set === undefined) {
+  if (found === undefined) {
     commit();
     return void (await startReplicaSets(context, namespace, workload));
   }
+  const set = asWhole(found);
   await checkUse(context, set, sets, options);
   await unmount(context, set);
-  const swap = set.migration && isSwapping(set, sets) ? unfinishedSwap(sets, workload) : undefined;
+  const swap = set.kind === 'migration' && isSwapping(set, sets) ? unfinishedSwap(sets, workload) : undefined;
   const endOtherLock = swap && (await otherLockOf(context, set));
   if (swap?.incoming === set) await endIfDeleted(context, swap);
   await takeOver();
@@ -183,13 +187,13 @@ async function putIntoService({ context, set, sets, takeOver, commit }: Locked, 
   context.report({ kind: 'step', step: 'swap', description: `check ${name}, and swap it in` });
   const isUndo = unfinishedSwap(sets, workload)?.outgoing === set;
   const beforeStop = async (): Promise<void> => {
-    const current = isUndo || set.migration ? null : await liveVersionOf(context, namespace, set.workload);
-    if (current !== null) await stopReplicaSets(context, typed(current));
+    const current = isUndo || set.kind === 'migration' ? null : await liveVersionOf(context, namespace, set.workload);
+    if (current !== null) await stopReplicaSets(context, current);
   };
   const kept = await useSet(context, set, `replaced by ${name}`, { starts: true, keepsFields: !isUndo, beforeStop });
   commit();
   await (isUndo ? returnReplicaSets : startReplicaSets)(context, namespace, workload);
-  if (set.memoryCopy !== undefined) context.warn('next-step', memoryHint(set.memoryCopy));
+  if (set.kind === 'workload' && set.memoryCopy !== undefined) context.warn('next-step', memoryHint(set.memoryCopy));
   return kept;
 }
 
@@ -202,7 +206,7 @@ function contextFor(options: UseVolumesOptions, given: OperationContext): Contex
 export function checkWorkloadVolumes(options: UseVolumesOptions, given: OperationContext): Promise<readonly string[]> {
   return locked(contextFor(options, given), 'use', { ...options, dryRun: true }, async ({ context, set, sets }) => {
     if (set === undefined) return context.warnings;
-    await checkUse(context, set, sets, options);
+    await checkUse(context, asWhole(set), sets, options);
     await moversOn(context, set);
     if (!isSwapping(set, sets)) await checkWhole(context, set);
     return context.warnings;
@@ -227,7 +231,7 @@ export async function useWorkloadVolumes(options: UseVolumesOptions, given: Oper
   const manifest =
     set?.workload ??
     (await context.client.get<StatefulSet>({ ...STATEFUL_SETS, namespace }, lock.workload).catch(nullIfMissing)) ??
-    (await context.client.get<Deployment>({ ...DEPLOYMENTS, namespace }, lock.workload));
+    (await context.client.get<StatefulSet>({ ...DEPLOYMENTS, namespace }, lock.workload));
   const workload = referenceTo(typed(manifest));
   if (manifest.spec.replicas === 0)
     context.note(`${workload} is scaled to 0, as it was when these volumes were replaced`);
@@ -240,7 +244,7 @@ export async function useWorkloadVolumes(options: UseVolumesOptions, given: Oper
 async function confirmUse(
   context: Context,
   { namespace, name }: VolumesOptions,
-  manifest: KubeObject,
+  manifest: StatefulSet,
   kept: VolumeSet | undefined,
   replacedAt = '',
 ): Promise<void> {

@@ -83,6 +83,10 @@ export interface MigrationDriver {
   readonly contents: Command;
   /** `copy` is the directory with the source's files, beside or inside the data directory of `to`. */
   adoption(from: DescribedServer, to: DescribedServer, copy: string): Promise<Adoption>;
+  /** Names a client that the new server admits, and the old one did not. */
+  whyMoreOpen?(from: Description, to: Description): string | undefined;
+  /** Why a server with these settings writes no log that could be shipped. */
+  whyNoLog?(settings: Facts): string | undefined;
   /** Prints a line for each stream of changes whose position another server keeps too, so that older data breaks it. */
   readonly sharedPositions?: Command;
   /** Whether `adoption` rewrites files that this release could not read as they are. */

@@ -32,6 +32,7 @@ export interface Hop {
 /** The IDs in custody/risks.ts that can override a database's objection to an upgrade. */
 type UpgradeRisk =
   | 'locked-accounts'
+  | 'partial-backup'
   | 'replication-progress'
   | 'unchecked-prerequisite'
   | 'unsupported-upgrade'

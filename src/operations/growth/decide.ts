@@ -1,11 +1,14 @@
 // Decides the next step in growing one StatefulSet's volumes. No step shrinks a volume, moves data or restarts a pod.
+
 import { compareQuantity, formatQuantity, quantityOf, quantityValue } from '../../base/quantity.ts';
 import { parseTime } from '../../base/time.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import type { VolumeUsage } from '../base/evidence.ts';
+import type { PersistentVolumeClaim } from '../base/observed.ts';
 import type { Reason } from '../base/reason.ts';
 import { whyNotReplaceable } from '../changes/set/replace.ts';
-import { capacityOf, requestOf } from '../changes/volumes/grow.ts';
+import { capacityOf } from '../changes/volumes/grow.ts';
+import { requestOf } from '../custody/swap/bindings.ts';
 import { bytesText } from '../why/messages.ts';
 import { isClaimOf } from '../workload/claims.ts';
 import { nameOf, typed } from '../workload/objects.ts';
@@ -35,7 +38,7 @@ const STALLED_MS = 5 * 60_000;
 export interface GrowthFacts {
   readonly set: KubeObject;
   /** All claims in the StatefulSet's namespace. */
-  readonly claims: readonly KubeObject[];
+  readonly claims: readonly PersistentVolumeClaim[];
   /** The claims that a running pod mounts, keyed by name. `usage` is absent unless it is current. */
   readonly mounted: ReadonlyMap<string, { readonly usage?: VolumeUsage | undefined; readonly error?: string }>;
   readonly now: number;
@@ -47,7 +50,11 @@ interface Goal {
 }
 
 export interface GrowthDecision {
-  readonly expansions: readonly { readonly claim: KubeObject; readonly size: string; readonly why: Reason }[];
+  readonly expansions: readonly {
+    readonly claim: PersistentVolumeClaim;
+    readonly size: string;
+    readonly why: Reason;
+  }[];
   readonly warnings: readonly Reason[];
   /** A volumeClaimTemplate to update by recreating the StatefulSet, now that its claims have the requested size. */
   readonly recreate?: { readonly template: string; readonly size: string };
@@ -57,15 +64,12 @@ export interface GrowthDecision {
 
 const isBelow = (size: string, other: string): boolean => compareQuantity(size, other) < 0;
 const smallest = (...sizes: string[]): string => sizes.sort(compareQuantity)[0]!;
-const isExpanding = (claim: KubeObject): boolean => isBelow(capacityOf(claim), requestOf(claim));
+const isExpanding = (claim: PersistentVolumeClaim): boolean => isBelow(capacityOf(claim), requestOf(claim));
 
-const conditionOf = (
-  claim: KubeObject,
-  pattern: RegExp,
-): { message?: string; lastTransitionTime?: string } | undefined =>
-  claim.status.conditions?.find(({ type }: { type: string }) => pattern.test(type));
+const conditionOf = (claim: PersistentVolumeClaim, pattern: RegExp) =>
+  claim.status.conditions?.find(({ type }) => pattern.test(type));
 
-const claimsOf = ({ set, claims }: GrowthFacts, template: string): readonly KubeObject[] =>
+const claimsOf = ({ set, claims }: GrowthFacts, template: string): readonly PersistentVolumeClaim[] =>
   claims.filter(
     (claim) =>
       isClaimOf(typed(set), template, nameOf(claim)) &&
@@ -73,10 +77,10 @@ const claimsOf = ({ set, claims }: GrowthFacts, template: string): readonly Kube
       !claim.metadata.deletionTimestamp,
   );
 
-const awaitsMount = (claim: KubeObject, { mounted }: GrowthFacts): boolean =>
+const awaitsMount = (claim: PersistentVolumeClaim, { mounted }: GrowthFacts): boolean =>
   !mounted.has(nameOf(claim)) && conditionOf(claim, /^FileSystemResizePending$/) !== undefined;
 
-function whyStalled(claim: KubeObject, facts: GrowthFacts): Reason | null {
+function whyStalled(claim: PersistentVolumeClaim, facts: GrowthFacts): Reason | null {
   if (!isExpanding(claim) || awaitsMount(claim, facts)) return null;
   const failure = conditionOf(claim, /ResizeError$/);
   const since = conditionOf(claim, /Resiz/)?.lastTransitionTime;
@@ -92,7 +96,12 @@ function nextSize(capacity: string): string {
 }
 
 /** The size that a claim's usage calls for, or why it cannot grow. */
-function byUsage(object: KubeObject, { mounted }: GrowthFacts, threshold: number, limit: string): Goal | Reason | null {
+function byUsage(
+  object: PersistentVolumeClaim,
+  { mounted }: GrowthFacts,
+  threshold: number,
+  limit: string,
+): Goal | Reason | null {
   const [claim, capacity] = [nameOf(object), capacityOf(object)];
   const reading = mounted.get(claim);
   if (reading === undefined || isExpanding(object)) return null;
@@ -113,7 +122,7 @@ function byUsage(object: KubeObject, { mounted }: GrowthFacts, threshold: number
  * members need this: automatic growth leaves the volumeClaimTemplate unchanged, so their claims start at the original
  * size, which may be too small for a copy of the data.
  */
-function byPeer(peer: KubeObject, limit: string): Goal {
+function byPeer(peer: PersistentVolumeClaim, limit: string): Goal {
   const size = smallest(requestOf(peer), capacityOf(peer), limit);
   return { size, why: (claim) => growth.SmallerThanPeer({ claim, size, peer: nameOf(peer) }) };
 }
@@ -126,7 +135,9 @@ function aboutTemplates(facts: GrowthFacts, requested: Sizes): Partial<GrowthDec
     ),
   );
   if (requested.size === 0 || !hasGrown) return {};
-  const outdated = claimTemplates(set).find((each) => isBelow(requestOf(each), requested.get(nameOf(each)) ?? '0'));
+  const outdated = claimTemplates(set).find((each) =>
+    isBelow(requestOf(each as PersistentVolumeClaim), requested.get(nameOf(each)) ?? '0'),
+  );
   if (outdated === undefined) return { fulfilled: requested };
   const why = whyNotReplaceable(set);
   if (why !== undefined) return { warnings: [growth.TemplateKept({ why })] };

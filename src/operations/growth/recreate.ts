@@ -8,27 +8,13 @@ import type { KubeObject } from '../../schema/object.ts';
 import { commandLine } from '../base/commands.ts';
 import type { Context } from '../base/context.ts';
 import { nullIfMissing, unlessForbidden } from '../base/reads.ts';
-import { type ChangeOptions, type ChangeState, NO_WORK } from '../changes/change.ts';
-import { type Change, runChange } from '../changes/run.ts';
+import { type ChangeOptions, NO_WORK } from '../changes/change.ts';
+import { changeMembers, type MemberChange } from '../changes/change-members.ts';
+import type { ChangeState } from '../changes/change-record.ts';
 import { planTemplates } from '../changes/set/templates.ts';
 import { findJournal } from '../custody/journal.ts';
 import { RECREATING } from './settings.ts';
 
-/**
- * A change records its progress in a journal, so that it can resume after an interruption. These are the journal fields
- * that a recreation by this controller writes. A journal with any other field belongs to another command.
- */
-const OWN_FIELDS = [
-  'command',
-  'phase',
-  'token',
-  'startedAt',
-  'created',
-  'memory',
-  'keptVolumes',
-  'standing',
-  'replacing',
-];
 const TIMEOUT_MS = 2 * 60_000;
 
 /** `home` is the controller's namespace. */
@@ -59,8 +45,12 @@ async function note(
     await client.create(target, { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: RECREATING }, data });
 }
 
-const run = (context: Context, set: ChangeOptions, command: string, plan: Change['plan']) =>
-  runChange(context, { ...set, timeoutMs: TIMEOUT_MS }, { operation: 'resize', command, plan });
+const run = (context: Context, set: ChangeOptions, command: string, plan: MemberChange['plan']) =>
+  changeMembers(
+    { ...context, isOperator: true },
+    { ...set, timeoutMs: TIMEOUT_MS },
+    { details: { operation: 'resize' }, command, plan },
+  );
 
 /** Recreates the StatefulSet with the new template size. Returns the reason if the template was left unchanged. */
 export async function recreateWithSize(
@@ -87,9 +77,9 @@ export async function resume(context: GrowthContext, set: ChangeOptions): Promis
   const command = (await unfinished(context)).get(`${namespace}/${name}`);
   if (command === undefined) return;
   const state = (await findJournal<ChangeState>(context, { operation: 'change', namespace, workload: name }))?.state;
-  const before = state?.replacing?.before;
+  const before = state?.recreation?.before;
   const isAboutSet = before === undefined || (before.kind === 'StatefulSet' && before.metadata.name === name);
-  const hasNoMore = Object.keys(state ?? {}).every((field) => OWN_FIELDS.includes(field));
+  const hasNoMore = state?.details.operation === 'resize' && (state.disruption ?? state.replacement) === undefined;
   if (state?.command === command && isAboutSet && hasNoMore && state.created.length === 0)
     await run(context, set, command, async () => NO_WORK);
   await note(context, set, null);

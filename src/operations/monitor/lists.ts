@@ -4,7 +4,7 @@ import type { KubeObject, ResourceId } from '../../schema/object.ts';
 import { BACKUP_SCHEDULES, BACKUPS } from '../base/backup-schedule.ts';
 import { DATA_POLICIES, setsOf } from '../base/data-policy.ts';
 import { OPERATOR_LEASE } from '../base/facts/operator.ts';
-import { JOURNAL_LABEL } from '../base/operation-record.ts';
+import { JOURNAL_LABEL } from '../base/stored/journals.ts';
 import { DATA_PROFILES } from '../databases/profile.ts';
 import { setsInParts } from '../policy/backup-gate.ts';
 import { PRIORITY_CLASSES, VOLUME_ATTACHMENTS } from '../why/observe.ts';

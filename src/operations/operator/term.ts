@@ -16,6 +16,7 @@ import { withKeptShells } from '../members/kept-shells.ts';
 import { DATA_POLICIES, DataPolicies, type DataPoliciesOptions } from '../policy/index.ts';
 import { mayHoldRemovals } from '../policy/orphaned.ts';
 import { setKeysOf } from '../policy/policy-index.ts';
+import { startRecovery } from '../recovery/controller.ts';
 import { checkCaches } from './cache-check.ts';
 import {
   missingConfigurations,
@@ -67,6 +68,7 @@ export function startTerm(options: TermOptions): Pick<DataPolicies, 'stop' | 'wr
   policies.start().catch((error: unknown) => onError('controller', error));
   const schedules = startSchedules({ ...options, informers });
   const stopGrowth = startGrowth({ ...options, informers });
+  const stopRecovery = startRecovery({ client, clock, informers, onError });
   const stopChecks = checkCaches({ client, clock, informers, onStale });
   const stopFailClosed = servesWebhook ? keepFailClosed(options, informers, policies, schedules) : undefined;
   return {
@@ -81,6 +83,7 @@ export function startTerm(options: TermOptions): Pick<DataPolicies, 'stop' | 'wr
       queryTransport.close();
       schedules.stop();
       stopGrowth();
+      stopRecovery();
       informers.stop();
     },
   };

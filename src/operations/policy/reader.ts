@@ -32,7 +32,7 @@ export interface ReaderOptions {
 export interface PolicyTarget {
   readonly policy: DataPolicy;
   /** The StatefulSet that the snapshot is about. */
-  readonly set: KubeObject;
+  readonly set: StatefulSet;
   /** The pods of all StatefulSets in the snapshot. */
   readonly pods: readonly Pod[];
   /** Holds only what the API server knows. The database members are queried separately, and only when needed. */
@@ -120,7 +120,7 @@ export class PolicyReader {
       override: overrideIn(policy, now),
       ...(spec.requireBackupMs !== undefined && { verifiedUntil: await readVerifiedUntil(client, sets) }),
     };
-    return { policy, set: objectOf(facts), pods, snapshot };
+    return { policy, set: facts.set, pods, snapshot };
   }
 
   /**

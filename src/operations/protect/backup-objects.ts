@@ -2,7 +2,6 @@
 // they are the same rules that the BackupSchedule tests run with.
 
 import CLUSTER_ACCESS from '../../../examples/backups/cluster-access.yaml?raw' with { type: 'text' };
-import SCHEDULE from '../../../examples/backups/schedule.yaml?raw' with { type: 'text' };
 import { fnv32a } from '../../base/hash.ts';
 import { addQuantity, formatQuantity } from '../../base/quantity.ts';
 import type { KubeObject } from '../../schema/object.ts';
@@ -14,7 +13,7 @@ import { type BackupSchedule, backupAccountOf, type ScheduleSpec } from '../base
 import { OperationError } from '../base/context.ts';
 import { specError } from '../base/schedule-times.ts';
 import { binding, role, serviceAccount } from '../operator/install/rbac.ts';
-import { jobRules, type Rule } from '../workload/job-rules.ts';
+import { jobRules, type Rule, scheduleRules } from '../workload/job-rules.ts';
 import { isDeployment } from '../workload/workload.ts';
 import { bindingOf, moversNeedAccount } from './identity.ts';
 import { jobNeedsOf } from './job-needs.ts';
@@ -97,7 +96,7 @@ const usesMovers = ({ store, backup }: ScheduleSpec): boolean =>
 export const moverRole = ({ namespace, name }: ProtectOptions): KubeObject =>
   role(
     backupAccountOf(name),
-    jobRules(rulesOf(SCHEDULE, 'Role'), { secrets: [], pods: undefined, movers: true }).filter(
+    jobRules(scheduleRules(), { secrets: [], pods: undefined, movers: true }).filter(
       ({ resources }) => !resources.includes('pods/ephemeralcontainers'),
     ),
     namespace,
@@ -145,14 +144,12 @@ export function backupObjects(
   const error = specError(schedule.spec);
   if (error !== null) throw new OperationError(`invalid ${error}`);
   // A user can grant only their own permissions, and the role `admin` lacks this one.
-  const needed = (manifests: string) =>
-    rulesOf(manifests, 'Role').filter(
-      ({ resources }) => facts.lacksShell || !resources.includes('pods/ephemeralcontainers'),
-    );
+  const needed = (rules: readonly Rule[]) =>
+    rules.filter(({ resources }) => facts.lacksShell || !resources.includes('pods/ephemeralcontainers'));
   const needs = jobNeedsOf(facts, options.allowMovers === true || usesMovers(schedule.spec));
   const roles = [
-    role(account, jobRules(needed(SCHEDULE), needs), namespace),
-    role(account, needed(CLUSTER_ACCESS), tests),
+    role(account, jobRules(needed(scheduleRules()), needs), namespace),
+    role(account, needed(rulesOf(CLUSTER_ACCESS, 'Role')), tests),
     role(`perdure-backup:${namespace}:${name}`, rulesOf(CLUSTER_ACCESS, 'ClusterRole')),
   ];
   const { annotations } = bindingOf(store.store, options.identity);

@@ -5,7 +5,8 @@ import { unlessForbidden } from '../base/reads.ts';
 import { initSecretsOf } from '../members/init-login.ts';
 import { WEBHOOK } from '../operator/configuration.ts';
 import { readInstallation } from '../operator/install/installation.ts';
-import { binding, role, serviceAccount } from '../operator/install/rbac.ts';
+import { serviceAccount } from '../operator/install/rbac.ts';
+import { loginAccess } from '../workload/operator-access.ts';
 import type { ProtectFacts } from './plan.ts';
 
 /**
@@ -28,7 +29,6 @@ export async function loginRole(
       `the operator must read key ${login.passwordKey} of Secret ${secret}, and its ServiceAccount is unknown. First create a DataPolicy with spec.connection.secret, and grant that Secret (docs/operator.md#permissions)`,
     );
   }
-  const rule = { apiGroups: [''], resources: ['secrets'], resourceNames: [secret], verbs: ['get'] };
-  const reader = role(`perdure-login-${set.metadata.name}`, [rule], set.metadata.namespace ?? '');
-  return [reader, binding(reader, serviceAccount(home, WEBHOOK))];
+  const { namespace = '', name = '' } = set.metadata;
+  return loginAccess({ namespace, set: name, secret }, [serviceAccount(home, WEBHOOK)]);
 }

@@ -1,6 +1,6 @@
 import { compareQuantity } from '../../base/quantity.ts';
 import type { KubeObject } from '../../schema/object.ts';
-import type { StatefulSet } from '../base/observed.ts';
+import type { PersistentVolumeClaim, StatefulSet } from '../base/observed.ts';
 import { FORMER_UIDS_ANNOTATION } from '../base/set-identity.ts';
 import type { Volume } from './volumes.ts';
 import { kindOf, templateNames, volumesOf } from './volumes.ts';
@@ -35,7 +35,10 @@ export function claimSizesOf(set: StatefulSet, claims: readonly KubeObject[]): R
  * Returns the claims that the pod template refers to by `claimName`. Fields that tie a claim to its current volume or
  * data source are removed.
  */
-export function namedClaimsOf(set: StatefulSet, claims: readonly KubeObject[]): readonly KubeObject[] {
+export function namedClaimsOf(
+  set: StatefulSet,
+  claims: readonly PersistentVolumeClaim[],
+): readonly PersistentVolumeClaim[] {
   const named = volumesOf(set, '').filter((volume) => kindOf(set, volume) === 'claim');
   return claims
     .filter(({ metadata }) => named.some((volume) => volume.persistentVolumeClaim?.claimName === metadata.name))
@@ -45,7 +48,10 @@ export function namedClaimsOf(set: StatefulSet, claims: readonly KubeObject[]): 
     }));
 }
 
-export function claimUidsOf(set: StatefulSet, claims: readonly KubeObject[]): Readonly<Record<string, string>> {
+export function claimUidsOf(
+  set: StatefulSet,
+  claims: readonly PersistentVolumeClaim[],
+): Readonly<Record<string, string>> {
   const ofMembers = claims.filter(({ metadata }) =>
     templateNames(set).some((template) => isClaimOf(set, template, metadata.name ?? '')),
   );
@@ -55,7 +61,11 @@ export function claimUidsOf(set: StatefulSet, claims: readonly KubeObject[]): Re
 }
 
 /** The claims of one volume of a workload's pods. */
-export const claimsFor = (set: StatefulSet, volume: Volume, claims: readonly KubeObject[]): readonly KubeObject[] =>
+export const claimsFor = <Claim extends KubeObject>(
+  set: StatefulSet,
+  volume: Volume,
+  claims: readonly Claim[],
+): readonly Claim[] =>
   claims.filter(({ metadata: { name = '' } }) =>
     kindOf(set, volume) === 'template'
       ? isClaimOf(set, volume.name, name)

@@ -1,6 +1,10 @@
 // The least that a schedule's Jobs need in the workload's namespace.
+
+import { parseAllDocuments } from 'yaml';
+import SCHEDULE from '../../../examples/backups/schedule.yaml?raw' with { type: 'text' };
 import type { KubeObject } from '../../schema/object.ts';
 import type { StatefulSet } from '../base/observed.ts';
+import { volumesOf } from './volumes.ts';
 
 export interface Rule {
   readonly apiGroups: readonly string[];
@@ -19,6 +23,16 @@ export interface JobNeeds {
   readonly movers: boolean;
 }
 
+/** The rules of the example's Role, which suit any workload. */
+export const scheduleRules = (): readonly Rule[] =>
+  parseAllDocuments(SCHEDULE)
+    .map((each) => each.toJS())
+    .find((each) => each?.kind === 'Role').rules;
+
+/** Only the database's claim is backed up through its server. A mover copies the others. */
+export const hasSeveralClaims = (set: StatefulSet): boolean =>
+  volumesOf(set, '').filter(({ persistentVolumeClaim }) => persistentVolumeClaim).length > 1;
+
 const LEAST_NAMED_MEMBERS = 10;
 
 /** Includes the members that a scale-up may add. */
@@ -29,7 +43,7 @@ export function memberNames({ metadata, spec }: StatefulSet): readonly string[] 
 
 const MOVER_RESOURCES = ['pods', 'persistentvolumeclaims', 'configmaps', 'volumesnapshots'];
 
-const isForMovers = ({ resources, verbs }: Rule): boolean =>
+export const isForMovers = ({ resources, verbs }: Rule): boolean =>
   verbs.includes('create') && resources.some((each) => MOVER_RESOURCES.includes(each));
 
 function narrowed(rule: Rule, { secrets, pods, ports = [], movers }: JobNeeds): readonly Rule[] {

@@ -22,11 +22,15 @@ export function liveVersionOf<T extends KubeObject | StatefulSet>(
   return (read as Promise<T>).catch(nullIfMissing);
 }
 
-export function detached({ status: _, metadata, ...rest }: KubeObject): KubeObject {
+/** The object as a manifest: without its status, and without the metadata that the API server assigns. */
+export function detached<T extends KubeObject>(object: T): T {
+  const { status: _, metadata, ...rest } = object;
   const { name, namespace, labels, annotations, ownerReferences } = metadata;
-  const managers = (metadata.managedFields ?? []) as readonly { readonly subresource?: string }[];
-  const managedFields = managers.filter(({ subresource }) => subresource !== 'status');
-  return { ...rest, metadata: { name, namespace, labels, annotations, ownerReferences, managedFields } } as KubeObject;
+  const managedFields = (metadata.managedFields ?? []).filter(({ subresource }) => subresource !== 'status');
+  return {
+    ...rest,
+    metadata: { name, namespace, labels, annotations, ownerReferences, managedFields },
+  } as unknown as T;
 }
 
 /**

@@ -87,9 +87,9 @@ export function generateMigration(seed) {
 
 /** Each has its set-up, and a little more than the number of writes of the migration and of its way back. */
 const ROUTES = {
-  'to another name': [{ renames: true, renamesService: true, renamesSecret: true, changesImage: true }, 70, 36],
-  'under the same name': [{}, 66, 34],
-  'to an external server': [{ leavesFrom: 'first' }, 30, 28],
+  'to another name': [{ renames: true, renamesService: true, renamesSecret: true, changesImage: true }, 74, 38],
+  'under the same name': [{}, 70, 36],
+  'to an external server': [{ leavesFrom: 'first' }, 34, 30],
 };
 const JOB_STRIDE = 7;
 

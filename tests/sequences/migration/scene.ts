@@ -56,7 +56,7 @@ export class MigrationScene extends Scene {
 
   get isSwapping() {
     const { kept } = this;
-    return kept.some(({ replacedBy }) => kept.some(({ id }) => id === replacedBy));
+    return kept.some(({ incomingId }) => kept.some(({ id }) => id === incomingId));
   }
 
   get lock() {
@@ -138,6 +138,9 @@ export class MigrationScene extends Scene {
     const workload = isReplica ? live : this.workload(chart);
     const stored = this.database.all('core/persistentvolumes').find(({ metadata }) => metadata.name === volume?.key);
     if (stored?.spec.persistentVolumeReclaimPolicy !== 'Delete' || workload?.spec.replicas === 0) return;
+    const isMigrated = this.kept.some(({ migration, phase }) => migration && phase === 'kept');
+    const mustSurvive = isMigrated && chart === this.home && !isReplica && this.releasesBegun.length === 0;
+    if (mustSurvive) return;
     this.hasDeletedData ||= chart === this.home && !isReplica;
     volume.isDoomed = true;
     this.oracle.excuse({ isQuiet: true });
@@ -188,8 +191,8 @@ export class MigrationScene extends Scene {
     const isKept = this.kept
       .filter((each) => !isReleased(each))
       .some(
-        ({ workload, migration, isUnused }) =>
-          migration && chartOf(workload) === chart && !(isUnused && source?.spec.replicas),
+        ({ workload, migration, phase }) =>
+          migration && chartOf(workload) === chart && !(phase === 'staged' && source?.spec.replicas),
       );
     return isKept && (home === undefined || this.names(home).claim !== this.names(chart).claim);
   }

@@ -6,7 +6,7 @@ import type { StatefulSet } from '../../base/observed.ts';
 import { deleteObject } from '../../custody/effects.ts';
 import { justCreated } from '../../custody/permits.ts';
 import { quotasIn } from '../../custody/quota.ts';
-import { VOLUME_SET_LABEL } from '../../custody/swap/volume-set.ts';
+import { VOLUME_SET_LABEL } from '../../custody/volume-sets/set.ts';
 import { type MoverOptions, PENDING_MS } from '../../movers/mover.ts';
 import { firstAdmitted, onceQuotaAllows } from '../../workload/pods/admit.ts';
 import { claimIn, podsIn } from '../../workload/pods/claims.ts';

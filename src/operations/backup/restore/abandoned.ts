@@ -1,6 +1,5 @@
 // Reads what an earlier, unfinished restore or swap has left, for the decision in custody/recover.ts.
 
-import type { StatefulSet } from '../../../api/generated/types/apps.ts';
 import { parseTime } from '../../../base/time.ts';
 import { EVENTS, PODS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
@@ -11,16 +10,16 @@ import { namesOf, shellQuote } from '../../base/text.ts';
 import { isMarked } from '../../custody/created.ts';
 import type { FoundJournal } from '../../custody/journal.ts';
 import { checkNoSuccessor, checkNotMigrated } from '../../custody/migration/sides.ts';
-import { type Recovery, type Remains, recover } from '../../custody/recover.ts';
+import { type Recovery, type Remains, recoveryOf } from '../../custody/recover.ts';
+import { judgeInterruptedSwap, replacedSetIn, swapBack } from '../../custody/swap/interrupted.ts';
 import { withSwapLock } from '../../custody/swap/lock.ts';
-import { endOf } from '../../custody/swap/swap.ts';
-import { type Swap, setName, setsIn, unfinishedSwap } from '../../custody/swap/volume-set.ts';
+import { setName, unfinishedSwap } from '../../custody/volume-sets/set.ts';
+import { setsIn } from '../../custody/volume-sets/store.ts';
 import { nameOf } from '../../workload/objects.ts';
 import { claimIn } from '../../workload/pods/claims.ts';
 import { currentOf } from './in-place.ts';
 import { loaderPodName } from './loader.ts';
 import type { RestoreState } from './state.ts';
-import { swapBack } from './swap-in.ts';
 import type { Target } from './target.ts';
 
 /** How long a cluster keeps its events by default. */
@@ -52,10 +51,10 @@ async function isSeenUnused(
 /** The state of data that was loaded into claims with the members' own names. */
 async function loadedData(context: Context, target: Target, journal: Earlier): Promise<Remains['replacement']> {
   const { namespace, storage, commands } = target;
-  const { token, test, phase } = journal.state;
+  const { token, mode, phase } = journal.state;
   const current = await currentOf(context, target);
   if (current !== null && !isMarked(current, token)) return 'used';
-  if (test) return 'invalid';
+  if (mode === 'test') return 'invalid';
   if (current !== null) return 'serving';
   const claims = [...namesOf(commands ? storage.newClaims : []), ...target.volumes.map(({ claim }) => claim)];
   const holders: (KubeObject | null)[] = await Promise.all(claims.map((name) => claimIn(context, namespace, name)));
@@ -77,29 +76,14 @@ export async function abandonedLoad(
   const { state } = journal;
   const replacement = await loadedData(context, target, journal);
   // No client uses a test's data, however far that test has come.
-  const phase = state.test ? 'preparing' : state.phase;
-  const recovery = recover({ phase }, { isWanted: state.id === id && !test, replacement, isDisplaced: false });
+  const phase = state.mode === 'test' ? 'preparing' : state.phase;
+  const recovery = recoveryOf({ phase }, { isWanted: state.id === id && !test, replacement, isDisplaced: false });
   const isInTheWay = replacement === 'serving' && recovery === 'leave';
   if (isInTheWay && !inPlace)
     throw new OperationError(
       `${namespace}/${nameOf(set)} is an unfinished restore of ${state.path}. Finish it with: perdure restore ${shellQuote(state.path)} -n ${namespace} (and its --at, if any), or delete the ${set.kind}, its claims and ConfigMap ${nameOf(journal.object)}.`,
     );
   return { journal, recovery };
-}
-
-/** The state of the volumes that a restore has begun to swap in. `hasWholeLog` is false if more log was stored since. */
-function swappedData(
-  { phase }: RestoreState,
-  unfinished: Swap | undefined,
-  current: StatefulSet | null,
-  hasWholeLog: boolean,
-): Remains['replacement'] {
-  if (unfinished === undefined && current !== null) return 'serving';
-  if (phase === 'committed' || unfinished?.incoming.isUnused === false) return 'used';
-  // If the former workload still runs, what the swap has recorded about it may be out of date.
-  const isStopped = current === null || current.spec.replicas === 0;
-  const isOwnSwap = unfinished === undefined || unfinished.incoming.isUnused;
-  return isStopped && isOwnSwap && hasWholeLog ? 'valid' : 'invalid';
 }
 
 /**
@@ -124,15 +108,9 @@ export async function abandonedSwap(
     throw new OperationError(
       `${namespace}/${nameOf(set)} is in the middle of a restore in place. Pass --in-place, or see: perdure volumes kept -n ${namespace}`,
     );
-  const kept = sets.find(({ id }) => id === state.swap?.kept);
-  // The user has chosen the incoming volumes of a swap that no restore began.
-  const isOfRestore = unfinished?.incoming.isUnused || unfinished?.outgoing === kept;
-  const back = (isOfRestore ? unfinished?.outgoing : unfinished && (await endOf(context, unfinished))) ?? kept;
-  const recovery = recover(state, {
-    isWanted: kept !== undefined && state.id === wanted.id,
-    replacement: swappedData(state, unfinished, await currentOf(context, target), state.logPieces === wanted.logPieces),
-    isDisplaced: back !== undefined,
-  });
+  const kept = replacedSetIn(sets, state);
+  const live = await currentOf(context, target);
+  const { recovery, back } = await judgeInterruptedSwap(context, state, { name: nameOf(set), sets, live, wanted });
   if (recovery === 'finish') return {};
   const end = (): Promise<void> =>
     withSwapLock(context, { namespace, workload: nameOf(set) }, journal, async (locked) => {

@@ -4,7 +4,7 @@ import { whySplit } from '../../members/health.ts';
 import { responds } from '../../members/verdicts.ts';
 import { queryWhole, workloadOf } from '../../workload/database.ts';
 import { liveVersionOf } from '../../workload/objects.ts';
-import { CheckFailed } from './checks.ts';
+import { CheckFailed } from './check-failed.ts';
 import type { Run } from './run.ts';
 
 /**

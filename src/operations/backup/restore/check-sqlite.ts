@@ -1,7 +1,7 @@
 import { type Mover, type Movers, MoverUnavailable } from '../../movers/mover.ts';
 import type { MoverSpec } from '../../movers/mover-pod.ts';
 import { checkDatabases, type DatabaseVerdict, outcomeOfDatabases } from '../volumes/sqlite.ts';
-import { CheckFailed } from './checks.ts';
+import { CheckFailed } from './check-failed.ts';
 import type { Run } from './run.ts';
 
 /** A running mover, and the claims that it has filled. */

@@ -1,4 +1,3 @@
-import { OperationError } from '../../base/context.ts';
 import { listed, shortened } from '../../base/text.ts';
 import { databaseOf } from '../../databases/log/span.ts';
 import { containerFor } from '../../members/index.ts';
@@ -12,6 +11,7 @@ import { allowingDeletions, compareContents, compareReadings, countedIn, type Ou
 import { DURABLE_WRITE, outcomeOfWrite, outcomeWithoutWrite } from '../proof/durable-write.ts';
 import type { Check } from '../proof/evidence.ts';
 import { reportDroppedRows, reportLaterRows, reportUntestedRows } from '../volatile-rows.ts';
+import { CheckFailed } from './check-failed.ts';
 import { restoreAccess } from './driver.ts';
 import { loaderOf, locationsOf } from './load.ts';
 import { protectReplaced } from './record.ts';
@@ -19,17 +19,6 @@ import type { DatabaseRun, Query } from './run.ts';
 import { restoredMember } from './start.ts';
 
 export type { Check };
-
-/** The restored data failed a check. */
-export class CheckFailed extends OperationError {
-  readonly checks: readonly Check[];
-
-  constructor(checks: readonly Check[]) {
-    const failed = checks.filter(({ result }) => result === 'failed');
-    super(failed.map(({ name, detail }) => `check ${name} failed: ${detail}`).join('\n'));
-    this.checks = checks;
-  }
-}
 
 /** The check that compares the replayed data with the source. */
 export const LOG_CONTENTS = 'log-contents';

@@ -9,12 +9,13 @@ import { deleteOwn } from '../../custody/effects.ts';
 import { Journal } from '../../custody/journal.ts';
 import { returnReplicaSets, warnOfStoppedReplicas } from '../../custody/swap/replica-sets.ts';
 import { isOfMover } from '../../movers/mover.ts';
-import { watchingHelpers } from '../../workload/pods/stall-watch.ts';
+import { STALL_MS, watchingHelpers } from '../../workload/pods/stall-watch.ts';
 import { isDeployment, resourceOf } from '../../workload/workload.ts';
 import { DURABLE_WRITE } from '../proof/durable-write.ts';
 import { Records } from '../records.ts';
 import type { StoredBackup } from '../stored.ts';
-import { CheckFailed, LOG_CONTENTS } from './checks.ts';
+import { CheckFailed } from './check-failed.ts';
+import { LOG_CONTENTS } from './checks.ts';
 import { explainKill } from './killed.ts';
 import { checkStillStopped } from './overwrite.ts';
 import { journalKey, type Plan } from './plan.ts';
@@ -71,7 +72,9 @@ export class Execution {
     const { run, state, abandoned, loading, starting } = plan;
     const journal = new Journal(run.context, journalKey(run.target), abandoned?.journal.state ?? state);
     this.#plan = plan;
-    const context = run.swaps ? watchingHelpers(run.context, run.patienceMs, { onlyOnDisk: true }) : run.context;
+    // The database serves while its new volumes are loaded, so a loader may wait for anything but its disk.
+    const limitOf = (awaitsDisk: boolean): number => (awaitsDisk ? Math.max(STALL_MS, run.patienceMs) : Infinity);
+    const context = run.swaps ? watchingHelpers(run.context, limitOf) : run.context;
     this.#run = { ...run, context: journal.fence(context), journal };
     this.#steps = [...loading, ...starting];
   }
@@ -94,8 +97,7 @@ export class Execution {
       const { created, token } = journal.state;
       for (const each of created) if (each.target.resource === 'pods') await deleteIfMarked(context, each, token);
     }
-    journal.state = state;
-    await journal.save({});
+    await (abandoned?.recovery === 'finish' ? journal.save(state) : journal.restart(state));
   }
 
   /** Runs the remaining steps, stopping at the step named `before` if given. After an error, call `abort`. */

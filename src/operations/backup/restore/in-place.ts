@@ -5,7 +5,7 @@ import { quantityValue } from '../../../base/quantity.ts';
 import { CONFIG_MAPS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, OperationError } from '../../base/context.ts';
-import type { StatefulSet } from '../../base/observed.ts';
+import type { PersistentVolumeClaim, StatefulSet } from '../../base/observed.ts';
 import { nullIfMissing, unlessForbidden } from '../../base/reads.ts';
 import { counted, listed } from '../../base/text.ts';
 import { refuseUnlessAccepted } from '../../custody/risks.ts';
@@ -18,7 +18,7 @@ import {
   whyNoNewVolumes,
 } from '../../custody/swap/preflight.ts';
 import { claimsIn, volumeOf } from '../../custody/swap/rebind.ts';
-import { setsIn } from '../../custody/swap/volume-set.ts';
+import { setsIn } from '../../custody/volume-sets/store.ts';
 import { claimsFor } from '../../workload/claims.ts';
 import { nameOf, typed } from '../../workload/objects.ts';
 import { deniedAmong, permissions } from '../../workload/permissions.ts';
@@ -68,7 +68,11 @@ export const databaseVolumes = ({ set }: Target, { status }: Backup): readonly V
   volumesOf(set, '').filter(({ name }) => status.inventory?.locations?.some(({ volume }) => volume === name));
 
 /** The existing claims whose content is replaced: the claims in the backup, and every member's database claims. */
-export async function replacedClaims(context: Context, target: Target, backup: Backup): Promise<readonly KubeObject[]> {
+export async function replacedClaims(
+  context: Context,
+  target: Target,
+  backup: Backup,
+): Promise<readonly PersistentVolumeClaim[]> {
   const claims = await claimsIn(context, target.namespace);
   const ofDatabase = databaseVolumes(target, backup).flatMap((volume) => claimsFor(target.set, volume, claims));
   return claims.filter(
@@ -114,7 +118,7 @@ function checkRoom({ set, volumes, storage }: Target, backup: Backup, claim: Kub
   const original =
     storage.claimSizes[volume] ??
     [...storage.newClaims, ...storage.otherClaims].find((each) => nameOf(each) === name)?.spec.resources.requests
-      .storage;
+      ?.storage;
   const size = claim.status?.capacity?.storage;
   if (size !== undefined && original !== undefined && quantityValue(size) < Math.min(bytes, quantityValue(original)))
     throw new OperationError(
@@ -147,7 +151,7 @@ type IsLeftOver = (object: KubeObject) => boolean;
 async function checkOverwritable(
   context: Context,
   namespace: string,
-  current: KubeObject | null,
+  current: StatefulSet | null,
   claims: readonly string[],
   isLeftOver: IsLeftOver,
 ): Promise<void> {

@@ -4,9 +4,7 @@ import { failedTo } from '../../base/context.ts';
 import { create, isMarked, removeHelper } from '../../custody/created.ts';
 import type { Replayed } from '../../databases/log-driver.ts';
 import { noteShell } from '../../members/lent-shell/with-shell.ts';
-import { admittedWithin } from '../../workload/pods/admit.ts';
 import { claimIn } from '../../workload/pods/claims.ts';
-import { bySize } from '../../workload/pods/sizes.ts';
 import { arePlacedJointly } from '../../workload/pods/spread.ts';
 import { untilPod } from '../../workload/pods/wait.ts';
 import { type Member, memberOf } from '../../workload/transfer/member.ts';
@@ -20,6 +18,7 @@ import { dataIn, sendFiles } from './input.ts';
 import { provideClaim } from './load-volumes.ts';
 import { LOADER, loaderPod, loaderPodName, loaderState } from './loader.ts';
 import { ownVolumes } from './own-volumes.ts';
+import { admittedLoader } from './room.ts';
 import type { DatabaseRun, Run } from './run.ts';
 import { checkBoundVolumes } from './spare-volumes.ts';
 import { loadedMembers, startingAt } from './storage.ts';
@@ -96,13 +95,6 @@ function placesMembers(run: DatabaseRun): boolean {
   if (staging === undefined) return !target.inPlace;
   return staging.claims.some(({ metadata }) => !staging.surroundings.sites.get(metadata.name ?? '')?.isMembersOwn);
 }
-
-/** A loader that runs beside the members may be smaller than they are. Any other takes a member's place. */
-export const admittedLoader = (
-  { context, target, staging }: Omit<Run, 'journal'>,
-  pod: KubeObject,
-  patienceMs: number,
-): Promise<KubeObject> => admittedWithin(context, target.set, staging ? bySize(pod) : [pod], patienceMs);
 
 const deleteLoaderPod = (run: DatabaseRun): Promise<void> =>
   removeHelper(run, run.target.namespace, loaderPodName(run.target));

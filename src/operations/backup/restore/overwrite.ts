@@ -13,7 +13,7 @@ import { VOLUMES } from '../../movers/mover-pod.ts';
 import { leaderRecords } from '../../workload/leader-records.ts';
 import { nameOf } from '../../workload/objects.ts';
 import { podsIn, usersOf } from '../../workload/pods/claims.ts';
-import { watchingHelpers } from '../../workload/pods/stall-watch.ts';
+import { limitWhileStopped, watchingHelpers } from '../../workload/pods/stall-watch.ts';
 import { until } from '../../workload/pods/wait.ts';
 import { referenceTo } from '../../workload/workload.ts';
 import type { Backup } from '../format.ts';
@@ -51,7 +51,10 @@ async function recordReplaced(run: Run, current: StatefulSet): Promise<void> {
   await journal.save({ replaced: { uid, replicas, ...saved }, safetyCopy: undefined });
 }
 
-const withStallLimit = (run: Run): Run => ({ ...run, context: watchingHelpers(run.context, run.patienceMs) });
+const withStallLimit = (run: Run): Run => ({
+  ...run,
+  context: watchingHelpers(run.context, () => limitWhileStopped()),
+});
 
 /** Starts a workload that this run has stopped, unless it has been deleted since. `earlier` is an earlier run's safety copy. */
 async function scaleBack(

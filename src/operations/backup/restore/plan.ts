@@ -4,6 +4,7 @@ import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, OperationError } from '../../base/context.ts';
 import { isMarked } from '../../custody/created.ts';
 import { abandonedJournal, type JournalKey } from '../../custody/journal.ts';
+import type { RestoreProgress } from '../../custody/record.ts';
 import { hasBegunReplacing } from '../../custody/record.ts';
 import { type Acceptance, accepts } from '../../custody/risks.ts';
 import { newSetId } from '../../custody/swap/swap.ts';
@@ -158,8 +159,8 @@ async function startOf(
     return { state: { ...abandoned.journal.state, command: fresh.command }, abandoned, swaps: swap !== undefined };
   const isLeftOver = (object: KubeObject): boolean => {
     if (abandoned === null) return false;
-    const { token, test } = abandoned.journal.state;
-    const isOfTest = test && object.metadata.name === firstMember(target.set);
+    const { token, mode } = abandoned.journal.state;
+    const isOfTest = mode === 'test' && object.metadata.name === firstMember(target.set);
     if (abandoned.recovery === 'discard') return isMarked(object, token) || isOfTest;
     const isHelper = 'containers' in (object.spec ?? {}) && isMarked(object, token);
     return target.inPlace && isHelper;
@@ -184,14 +185,15 @@ async function startOf(
   if (target.inPlace && undoes === undefined) await checkLogHasAllRows(context, target, backup);
   if (target.inPlace && undoes === undefined) await warnOfSideEffects(context, target, backup);
   const staging = swaps ? await planStaging(context, target, backup) : undefined;
-  const state = {
-    ...fresh,
-    // The outage began with the interrupted run.
-    startedAt: replaced !== undefined && earlier?.id === fresh.id ? earlier.startedAt : fresh.startedAt,
-    safetyCopy,
-    replaced,
-    swap: staging && { staged: staging.id, kept: newSetId(context, 'old') },
-  };
+  // The outage began with the interrupted run.
+  const startedAt = replaced !== undefined && earlier?.id === fresh.id ? earlier.startedAt : fresh.startedAt;
+  const progress: RestoreProgress = staging
+    ? { mode: 'swap', swap: { staged: staging.id, kept: newSetId(context, 'old') }, safetyCopy: undefined }
+    : target.inPlace
+      ? { mode: 'overwrite', replaced, safetyCopy }
+      : { mode: target.test ? 'test' : 'create' };
+  const { command, token, created, phase, id, path, logPieces } = fresh;
+  const state: RestoreState = { command, token, startedAt, created, phase, id, path, logPieces, ...progress };
   return { state, swaps, staging, ...(abandoned && { abandoned }) };
 }
 
@@ -260,7 +262,7 @@ export async function planOf(context: Context, request: Request): Promise<Plan> 
     token: nameSuffix(context.random, 12),
     id,
     path: address,
-    test,
+    mode: test ? 'test' : 'create',
     startedAt,
     logPieces: pieces.length,
     created: [],

@@ -7,7 +7,9 @@ import { updateLedger } from '../../custody/ledger.ts';
 import { withHistoryOf } from '../../custody/losses.ts';
 import { flagFor } from '../../custody/risks.ts';
 import { claimsIn } from '../../custody/swap/rebind.ts';
-import { setsIn, updateSet, type VolumeSet, volumeNames } from '../../custody/swap/volume-set.ts';
+import type { WorkloadSet } from '../../custody/volume-sets/set.ts';
+import { volumeNames } from '../../custody/volume-sets/set.ts';
+import { setsIn, updateSet } from '../../custody/volume-sets/store.ts';
 import { claimUidsOf } from '../../workload/claims.ts';
 import { resourceOf } from '../../workload/workload.ts';
 import { originIn } from '../history/lineage.ts';
@@ -38,7 +40,7 @@ export async function protectReplaced({ context, target, journal, swaps }: Run):
       await updateLedger(context, ledgerOf(kept), (ledger) => withStates(ledger, volumeNames(kept), 'unique'));
 }
 
-export async function recordSafetyCopy({ context }: Run, kept: VolumeSet, safetyCopy: string): Promise<void> {
+export async function recordSafetyCopy({ context }: Run, kept: WorkloadSet, safetyCopy: string): Promise<void> {
   await updateSet(context, kept, { safetyCopy })
     .then(() => updateLedger(context, ledgerOf(kept), (ledger) => afterSafetyCopy(ledger, volumeNames(kept))))
     .catch(({ message }: Error) =>

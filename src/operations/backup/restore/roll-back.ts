@@ -3,6 +3,7 @@ import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, pause } from '../../base/context.ts';
 import { SILENCE_MS } from '../../base/facts/operations.ts';
 import { selects } from '../../base/facts/selects.ts';
+import type { PersistentVolumeClaim } from '../../base/observed.ts';
 import { deleteIfMarked } from '../../custody/created.ts';
 import { deleteObject, deleteOwn } from '../../custody/effects.ts';
 import { findJournal } from '../../custody/journal.ts';
@@ -48,7 +49,7 @@ export async function rollBack(context: Context, target: Target, { token, create
     ({ target: where, name }: Created) =>
     (error: Error): void =>
       reportLeftBehind(context, { target: where, name }, error);
-  const onRetained = (claim: KubeObject): void => reportRetained(context, claim);
+  const onRetained = (claim: PersistentVolumeClaim): void => reportRetained(context, claim);
   const remove = (each: Created): Promise<boolean> => deleteIfMarked(context, each, token, onRetained);
 
   const removed: Created[] = [];

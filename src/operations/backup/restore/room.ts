@@ -1,9 +1,11 @@
 // Checks, before anything is created, that the quotas have room for the pods and claims of a restore in place.
+
+import type { KubeObject } from '../../../schema/object.ts';
 import { OperationError } from '../../base/context.ts';
 import { demandOf, whyNoRecordsFit, whyNoRestartFits, whyOverQuota } from '../../custody/quota.ts';
 import { Movers } from '../../movers/mover.ts';
-import { exceedsQuota } from '../../workload/pods/admit.ts';
-import { admittedLoader } from './load.ts';
+import { admittedWithin, exceedsQuota } from '../../workload/pods/admit.ts';
+import { bySize } from '../../workload/pods/sizes.ts';
 import { loaderPod } from './loader.ts';
 import type { Run } from './run.ts';
 import type { Staging } from './staging.ts';
@@ -14,6 +16,13 @@ type Planned = Omit<Run, 'journal'>;
 const RECOUNT_MS = 10_000;
 /** The new volumes and the old ones each have a record. */
 const SWAPPED_SETS = 2;
+
+/** A loader that runs beside the members may be smaller than they are. Any other takes a member's place. */
+export const admittedLoader = (
+  { context, target, staging }: Omit<Run, 'journal'>,
+  pod: KubeObject,
+  patienceMs: number,
+): Promise<KubeObject> => admittedWithin(context, target.set, staging ? bySize(pod) : [pod], patienceMs);
 
 /** Movers that can only be asked what the namespace admits. */
 export const plannedMovers = ({ context, target, moverImage }: Planned): Movers => {

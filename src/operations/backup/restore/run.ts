@@ -1,4 +1,3 @@
-import type { KubeObject } from '../../../schema/object.ts';
 import type { Context } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';
 import type { Recorded } from '../../custody/created.ts';
@@ -62,7 +61,7 @@ export interface Run extends Pick<Recorded, 'adaptPod'> {
   readonly found: {
     checks: Check[];
     /** The workload that an overwrite has scaled to 0, and a handler for failures that leave its claims intact. */
-    stopped?: { readonly scaled: KubeObject | null; startAgain(why: string): (error: unknown) => Promise<never> };
+    stopped?: { readonly scaled: StatefulSet | null; startAgain(why: string): (error: unknown) => Promise<never> };
     /** Those of the replaced database. */
     logins?: Logins | undefined;
     member?: string;

@@ -4,8 +4,11 @@ import { parseTime, rfc3339 } from '../../../base/time.ts';
 import { type Context, OperationError, SILENT } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';
 import type { Replaced } from '../../custody/record.ts';
+import { replacedSetIn } from '../../custody/swap/interrupted.ts';
 import { hasStaleReplica } from '../../custody/swap/stale-replicas.ts';
-import { objectsOf, parkedName, setsIn, type VolumeSet } from '../../custody/swap/volume-set.ts';
+import type { Backups } from '../../custody/volume-sets/set.ts';
+import { parkedName } from '../../custody/volume-sets/set.ts';
+import { objectsOf, setsIn } from '../../custody/volume-sets/store.ts';
 import { backupMethodOf } from '../../databases/backup-methods.ts';
 import { pauseWritesOf, savesMemory } from '../../databases/day-two.ts';
 import { fileCopyRuleFor } from '../../databases/file-copies.ts';
@@ -35,7 +38,7 @@ import { withWritesPaused } from './pause-writes.ts';
 import { recordSafetyCopy, warnOfUnsaved } from './record.ts';
 import type { Run } from './run.ts';
 
-interface VolatileData extends Pick<VolumeSet, 'staleReplicas'> {
+interface VolatileData extends Partial<Pick<Backups, 'staleReplicas'>> {
   /** The path or URL of the database's backup. Present only if the claims alone cannot bring the data back. */
   readonly address?: string | undefined;
   /** The UID of the pod that was backed up. */
@@ -255,10 +258,10 @@ export async function saveKeptVolumes(run: Run): Promise<void> {
   const { context, target, journal } = run;
   const { safetyCopy } = journal.state;
   try {
-    const kept = (await setsIn(context, target.namespace)).find(({ id }) => id === journal.state.swap?.kept)!;
+    const kept = replacedSetIn(await setsIn(context, target.namespace), journal.state)!;
     // A backup of the running database has none of the other files on its volumes.
     if (safetyCopy !== undefined && safetyCopy !== kept.memoryCopy) return recordSafetyCopy(run, kept, safetyCopy);
-    const { workload, workloadUid: uid, bindings, id, leaderRecords = [], createdAt } = kept;
+    const { workload, workloadUid: uid, bindings, id, leaderRecords, createdAt } = kept;
     const names = bindings.flatMap(({ claim, volume }) => (volume === undefined ? [] : nameOf(claim)));
     const set = typed({ ...workload, metadata: { ...workload.metadata, ...(uid && { uid }) } });
     const claims = new Map(names.map((name) => [parkedName(name, id), name]));

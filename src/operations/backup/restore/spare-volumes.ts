@@ -32,8 +32,8 @@ export async function checkSpareVolumes({ client }: Context, { storage }: Target
     const found = spare.find(
       ({ spec: volume }) =>
         classes.includes(volume.storageClassName ?? '') &&
-        spec.accessModes.every((mode: string) => volume.accessModes.includes(mode)) &&
-        compareQuantity(volume.capacity.storage, spec.resources.requests.storage) >= 0,
+        (spec.accessModes ?? []).every((mode) => volume.accessModes.includes(mode)) &&
+        compareQuantity(volume.capacity.storage, spec.resources.requests!.storage!) >= 0,
     );
     if (found !== undefined) throw refusal(metadata.name, found.metadata.name);
   }

@@ -1,13 +1,15 @@
 // Plans and creates the new volumes of an in-place restore. They are filled while the workload still runs on its old
 // volumes.
+
 import { PERSISTENT_VOLUME_CLAIMS, PODS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, OperationError } from '../../base/context.ts';
+import type { PersistentVolumeClaim } from '../../base/observed.ts';
 import { create, type Recorded } from '../../custody/created.ts';
 import { parkedClaim, successorOf } from '../../custody/swap/bindings.ts';
 import { claimsIn } from '../../custody/swap/rebind.ts';
 import { newSetId } from '../../custody/swap/swap.ts';
-import { parkedName } from '../../custody/swap/volume-set.ts';
+import { parkedName } from '../../custody/volume-sets/set.ts';
 import { addressOf, nameOf } from '../../workload/objects.ts';
 import { labelOfUsers, withLabel } from '../../workload/pods/selinux.ts';
 import { templateNames, type Volume, volumesOf } from '../../workload/volumes.ts';
@@ -24,7 +26,7 @@ export interface Staging {
   /** The ID that the new volumes share as a `VolumeSet`. It is part of their claims' temporary names. */
   readonly id: string;
   /** The new claims, with their final names. `stage` creates them under temporary names. */
-  readonly claims: readonly KubeObject[];
+  readonly claims: readonly PersistentVolumeClaim[];
   /** The volumeClaimTemplates that hold the database. */
   readonly templates: readonly string[];
   /**
@@ -39,7 +41,7 @@ export interface Staging {
  * Returns the claims that get new volumes. These are the claims that the backup is loaded into, and the data claims of
  * the database's remaining members, which start empty.
  */
-function restoredClaims(target: Target, backup: Backup): readonly KubeObject[] {
+function restoredClaims(target: Target, backup: Backup): readonly PersistentVolumeClaim[] {
   const { set, storage, volumes } = target;
   const { replicas = 1, ordinals } = set.spec;
   const members = Array.from({ length: Math.max(1, replicas) }, (_, index) => (ordinals?.start ?? 0) + index);

@@ -13,7 +13,7 @@ import { until, untilPod } from '../../workload/pods/wait.ts';
 import { isDeployment, podsOfDeployment, resourceOf } from '../../workload/workload.ts';
 import { isMetadataStore } from '../joint.ts';
 import { annotatedHook, runHook } from '../volumes/hooks.ts';
-import { CheckFailed } from './checks.ts';
+import { CheckFailed } from './check-failed.ts';
 import { provideOtherClaims } from './load.ts';
 import type { Run } from './run.ts';
 import { memberClaims } from './storage.ts';

@@ -21,7 +21,7 @@ import { typed } from '../../workload/objects.ts';
 import { ensureLogins } from '../../workload/passwords.ts';
 import { claimIn } from '../../workload/pods/claims.ts';
 import { HelperLost } from '../../workload/pods/lost.ts';
-import { STALL_MS, watchingHelpers } from '../../workload/pods/stall-watch.ts';
+import { limitWhileStopped, STALL_MS, watchingHelpers } from '../../workload/pods/stall-watch.ts';
 import { checkNotCrashing, runs, until, untilPod } from '../../workload/pods/wait.ts';
 import { type Member, memberOf } from '../../workload/transfer/member.ts';
 import { firstMember, isDeployment, podsOfDeployment, resourceOf } from '../../workload/workload.ts';
@@ -131,7 +131,10 @@ async function untilReady(run: DatabaseRun, pod: string): Promise<void> {
     (sum, each) => sum + (each?.initialDelaySeconds ?? 0) + (each?.periodSeconds ?? 0),
     0,
   );
-  const { watchHelper } = watchingHelpers(context, Math.max(patienceMs, STALL_MS + 1000 * delaySeconds));
+  // A start script may sleep, or wait for its peers. Only a disk that does not answer is a stall at once.
+  const limitOf = (awaitsDisk: boolean): number =>
+    awaitsDisk ? limitWhileStopped() : Math.max(patienceMs, STALL_MS + 1000 * delaySeconds);
+  const { watchHelper } = watchingHelpers(context, limitOf);
   await watchHelper!({ namespace: target.namespace, pod }, (stalled) =>
     untilEach({ ...run, context: { ...context, signal: AbortSignal.any([context.signal, stalled]) } }, [pod], isReady),
   ).catch((error: unknown) => {
@@ -211,6 +214,8 @@ export async function startMember(run: DatabaseRun): Promise<void> {
     await restoredMember(run)
       .run(commands.finish, locationsOf(run))
       .catch(failedTo(context, 'the restored member could not be cleaned up'));
+  const { swap } = journal.state;
+  if (swap !== undefined) await journal.save({ swap: { ...swap, replicas: set.spec.replicas ?? 1 } });
 }
 
 /** A restore in place waits for the replicas, and checks the same afterwards. */

@@ -17,7 +17,7 @@ export interface Recovered {
 }
 
 /** The record of a restore, with the results that a resumed one cannot get again. */
-export interface RestoreState extends RestoreRecord {
+export type RestoreState = RestoreRecord & {
   /** True once the backup driver's `restore` has finished, so that a resumed restore does not call it again. */
   readonly isImported?: boolean;
   /** True once the loaded data has the logins of the database that it replaces. */
@@ -30,4 +30,4 @@ export interface RestoreState extends RestoreRecord {
   /** True once the restored database has passed the `contents` check. */
   readonly hasMatched?: boolean;
   readonly rtoSeconds?: number;
-}
+};

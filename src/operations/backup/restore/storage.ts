@@ -1,5 +1,4 @@
-import type { KubeObject } from '../../../schema/object.ts';
-import type { StatefulSet } from '../../base/observed.ts';
+import type { PersistentVolumeClaim, StatefulSet } from '../../base/observed.ts';
 import type { BackupMethod } from '../../databases/backup-method.ts';
 import { restoreMethodOf } from '../../databases/backup-methods.ts';
 import { containerFor, type DataProfile } from '../../members/index.ts';
@@ -16,14 +15,14 @@ export interface Storage {
    * The claims that must be new: the first member's claims from the volumeClaimTemplates, and any claim in the pod
    * template that gets restored data. `checkPlace` refuses the restore if one already exists.
    */
-  readonly newClaims: readonly KubeObject[];
+  readonly newClaims: readonly PersistentVolumeClaim[];
   /** Other claims that the pod template names. They are created empty unless they exist. */
-  readonly otherClaims: readonly KubeObject[];
+  readonly otherClaims: readonly PersistentVolumeClaim[];
   /**
    * Claims of the other members that need a size or metadata from the backup. The StatefulSet controller would use only
    * the volumeClaimTemplate, so `startOthers` creates these claims before it scales up.
    */
-  readonly laterClaims: readonly KubeObject[];
+  readonly laterClaims: readonly PersistentVolumeClaim[];
   /** Names of the volumes that start empty, and that the loader may write to. */
   readonly writable: readonly string[];
   /** The paths that the loader writes to, if the backup records them. */
@@ -45,8 +44,8 @@ export interface Storage {
 const GIB = 2 ** 30;
 const startOf = ({ spec }: StatefulSet): number => spec.ordinals?.start ?? 0;
 
-const claimOf = (metadata: object, spec: object | undefined): KubeObject =>
-  ({ apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata, spec }) as KubeObject;
+const claimOf = (metadata: object, spec: object | undefined): PersistentVolumeClaim =>
+  ({ apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata, spec }) as PersistentVolumeClaim;
 
 /**
  * Builds a member's claims as the StatefulSet controller would. The backup's claim sizes and metadata are then applied.
@@ -73,7 +72,7 @@ export const memberClaims = (
   ordinal: number,
   sizes: Storage['claimSizes'],
   recorded: ClaimMetadata = {},
-): readonly KubeObject[] => claimsOf(set, ordinal, sizes, recorded).map(({ claim }) => claim);
+): readonly PersistentVolumeClaim[] => claimsOf(set, ordinal, sizes, recorded).map(({ claim }) => claim);
 
 /** The names of the members that a restore loads data into. The others copy their data from the first. */
 export function loadedMembers(set: StatefulSet, commands: BackupMethod | undefined, test: boolean): readonly string[] {
@@ -103,7 +102,7 @@ interface Described {
   readonly claimSizes: Storage['claimSizes'];
   readonly claimMetadata?: ClaimMetadata;
   /** The claims among the backup's manifests. */
-  readonly saved: readonly KubeObject[];
+  readonly saved: readonly PersistentVolumeClaim[];
   readonly storageClass: string | undefined;
 }
 
@@ -131,9 +130,10 @@ export function storageOf(described: Described): Storage {
       .map((each) => each.persistentVolumeClaim?.claimName ?? '');
   const dataClaims = [...new Set(named(true))];
   const otherClaims = [...new Set(named(false))].filter((name) => !dataClaims.includes(name));
-  const find = (name: string): KubeObject | undefined => saved.find(({ metadata }) => metadata.name === name);
+  const find = (name: string): PersistentVolumeClaim | undefined =>
+    saved.find(({ metadata }) => metadata.name === name);
   const storage = `${Math.ceil((3 * sourceBytesOf(backup) + 1) / GIB)}Gi`;
-  const manifestOf = (name: string): KubeObject =>
+  const manifestOf = (name: string): PersistentVolumeClaim =>
     find(name) ??
     claimOf({ name }, { accessModes: ['ReadWriteOnce'], storageClassName, resources: { requests: { storage } } });
   const laterOrdinals = Array.from(

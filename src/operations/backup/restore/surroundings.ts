@@ -1,10 +1,11 @@
 // Reads the facts about a running workload that are needed to start a helper pod beside it.
+
 import { matchesNodeTerms, type NodeTerm } from '../../../api/shared/node-selector.ts';
 import { NODES, SERVICES } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import type { Context } from '../../base/context.ts';
 import { isNodeReady } from '../../base/facts/node-facts.ts';
-import type { Node, StatefulSet } from '../../base/observed.ts';
+import type { Node, PersistentVolumeClaim, StatefulSet } from '../../base/observed.ts';
 import { unlessForbidden } from '../../base/reads.ts';
 import { namesOf } from '../../base/text.ts';
 import { classOf } from '../../custody/swap/preflight.ts';
@@ -25,7 +26,7 @@ import type { Site, Surroundings } from './beside.ts';
  */
 async function siteOf(
   context: Context,
-  claims: readonly KubeObject[],
+  claims: readonly PersistentVolumeClaim[],
   replaced: readonly string[],
   nodes: readonly KubeObject[] | null,
 ): Promise<Site> {
@@ -94,7 +95,7 @@ export async function surroundingsOf(
     );
   }
   const unavailable = claims
-    .filter(({ spec }) => !spec.accessModes.some((mode: string) => mode.endsWith('Many')))
+    .filter(({ spec }) => !spec.accessModes?.some((mode) => mode.endsWith('Many')))
     .map(nameOf)
     .filter((name) => !replaced.includes(name));
   return { set, sites, unavailable, hostnames: running === null ? [] : await hostnamesOf(context, running) };

@@ -1,25 +1,18 @@
 // Swaps in the volumes of an in-place restore, and rolls that swap back.
 
 import { rfc3339Micro } from '../../../base/time.ts';
-import type { KubeObject } from '../../../schema/object.ts';
-import { type Context, OperationError } from '../../base/context.ts';
+import { OperationError } from '../../base/context.ts';
+import type { StatefulSet } from '../../base/observed.ts';
 import { bindingOf } from '../../custody/swap/bindings.ts';
+import { replacedSetIn, swapBack } from '../../custody/swap/interrupted.ts';
 import { checkCanStop } from '../../custody/swap/preflight.ts';
 import { volumeOf } from '../../custody/swap/rebind.ts';
-import { returnReplicaSets, stopReplicaSets, warnOfStoppedReplicas } from '../../custody/swap/replica-sets.ts';
+import { stopReplicaSets, warnOfStoppedReplicas } from '../../custody/swap/replica-sets.ts';
 import { deleteTemporary, discardStaged } from '../../custody/swap/staged.ts';
-import { recordOutgoing, swapVolumes, undoSwap } from '../../custody/swap/swap.ts';
-import {
-  commandFor,
-  createSet,
-  forgetSet,
-  parkedName,
-  type Swap,
-  setName,
-  setsIn,
-  unfinishedSwap,
-  type VolumeSet,
-} from '../../custody/swap/volume-set.ts';
+import { recordOutgoing, swapVolumes } from '../../custody/swap/swap.ts';
+import type { Swap, WorkloadSet } from '../../custody/volume-sets/set.ts';
+import { commandFor, NO_BACKUPS, parkedName, unfinishedSwap } from '../../custody/volume-sets/set.ts';
+import { createSet, finishSwap, setsIn } from '../../custody/volume-sets/store.ts';
 import { nameOf } from '../../workload/objects.ts';
 import { claimIn, podsIn } from '../../workload/pods/claims.ts';
 import { whyCannotStop } from '../../workload/pods/dead-nodes.ts';
@@ -52,13 +45,17 @@ async function recordSwap(run: Run): Promise<Swap> {
   const swap = { ...journal.state.swap!, volatilePod: volatile?.pod };
   if (volatile?.address !== undefined) await journal.save({ swap, safetyCopy: volatile.address });
   const managedFields = target.fieldManagers.get(`${set.kind}/${nameOf(set)}`);
-  const incoming: VolumeSet = {
+  const incoming: WorkloadSet = {
+    ...NO_BACKUPS,
+    kind: 'workload',
+    phase: 'staged',
     namespace,
     id,
     createdAt: rfc3339Micro(context.clock.now()),
     reason: `loaded from ${stored.backup.metadata.name}`,
-    workload: { ...set, metadata: { ...set.metadata, managedFields } } as KubeObject,
-    isUnused: true,
+    workload: { ...set, metadata: { ...set.metadata, managedFields } } as StatefulSet,
+    workloadUid: undefined,
+    leaderRecords: [],
     bindings,
     templates,
     objects: [],
@@ -68,8 +65,7 @@ async function recordSwap(run: Run): Promise<Swap> {
     id: swap.kept,
     reason: `replaced by a restore of ${stored.backup.metadata.name}`,
     objects: await changedObjects(context, target),
-    memoryCopy: volatile?.address,
-    staleReplicas: volatile?.staleReplicas,
+    backups: { ...NO_BACKUPS, memoryCopy: volatile?.address, staleReplicas: volatile?.staleReplicas },
   });
   return { incoming, outgoing };
 }
@@ -90,24 +86,7 @@ export async function swapIn(run: Run): Promise<void> {
   if (current !== null) await stopReplicaSets(context, current);
   await swapVolumes(context, swap);
   await prepare(run);
-  await forgetSet(context, swap.incoming);
-}
-
-/** Puts a volume set back into service after a restore or swap that did not finish. */
-export async function swapBack(context: Context, set: VolumeSet): Promise<void> {
-  context.report({ kind: 'step', step: 'put-back', description: `return to the volumes ${setName(set)}` });
-  // The database that is stopped may be too broken to save, and its volumes are kept.
-  const kept = await undoSwap(
-    { ...context, accepted: ['volatile-data'] },
-    set,
-    'in service during a restore that was undone',
-  );
-  await returnReplicaSets(context, set.namespace, nameOf(set.workload));
-  if (kept !== undefined)
-    context.warn(
-      'guarded',
-      `clients may have written to the volumes ${setName(kept)}, so they are kept. Mount their claims to recover those writes. To delete them: ${commandFor('release', kept)} --accept only-copy`,
-    );
+  await finishSwap(context, swap);
 }
 
 /**
@@ -135,7 +114,7 @@ export async function abortSwap({ context, target, journal }: Run, stays: boolea
         `${namespace}/${nameOf(set)} stays on the restored data, since clients may have written to it. The same command resumes the restore. To undo it: ${wayBack}`,
       );
     }
-    const kept = (await setsIn(context, namespace)).find(({ id }) => id === swap.kept);
+    const kept = replacedSetIn(await setsIn(context, namespace), journal.state);
     if (kept !== undefined) {
       await journal.save({ phase: 'undoing' });
       await swapBack(context, kept);

@@ -4,12 +4,12 @@ import { NAMESPACES, POD_DISRUPTION_BUDGETS, SERVICES, STORAGE_CLASSES } from '.
 import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, failedTo, OperationError } from '../../base/context.ts';
 import { policySpec } from '../../base/data-policy.ts';
-import type { StatefulSet } from '../../base/observed.ts';
+import type { PersistentVolumeClaim, StatefulSet } from '../../base/observed.ts';
 import { unlessForbidden } from '../../base/reads.ts';
 import { listed } from '../../base/text.ts';
 import { refuseUnlessAccepted } from '../../custody/risks.ts';
 import { claimsIn } from '../../custody/swap/rebind.ts';
-import { setsIn } from '../../custody/swap/volume-set.ts';
+import { setsIn } from '../../custody/volume-sets/store.ts';
 import { COPY_QUIET, QUIET, type Quiet } from '../../databases/background-work.ts';
 import type { BackupMethod } from '../../databases/backup-method.ts';
 import { backupMethodOf, restoreMethodOf } from '../../databases/backup-methods.ts';
@@ -334,7 +334,7 @@ export async function targetOf(
   const advice = !test && !inPlace && commands?.restoreWarning?.(placed.spec.template.spec.containers, settings());
   if (advice) context.warn('next-step', advice);
 
-  const isClaim = ({ kind }: KubeObject): boolean => kind === 'PersistentVolumeClaim';
+  const isClaim = (object: KubeObject): object is PersistentVolumeClaim => object.kind === 'PersistentVolumeClaim';
   const chosen = chooseVolumes(whole, backup, named.names, { ...choices, inPlace, sizes });
   const { set } = chosen;
   const claimSizes = Object.fromEntries(

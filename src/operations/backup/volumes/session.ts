@@ -1,9 +1,8 @@
 import { nameSuffix } from '../../../base/random.ts';
 import { rfc3339 } from '../../../base/time.ts';
 import { PODS } from '../../../client/resources.ts';
-import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, failedTo, uncancellable } from '../../base/context.ts';
-import type { StatefulSet } from '../../base/observed.ts';
+import type { PersistentVolumeClaim, StatefulSet } from '../../base/observed.ts';
 import { nullIfMissing } from '../../base/reads.ts';
 import { deleteIfMarked, type Recorded } from '../../custody/created.ts';
 import { abandonedJournal, Journal } from '../../custody/journal.ts';
@@ -36,7 +35,7 @@ export interface Session extends Recorded {
 }
 
 async function deleteCreated(context: Context, { created, token }: JournalState): Promise<void> {
-  const onRetained = (claim: KubeObject): void => reportRetained(context, claim);
+  const onRetained = (claim: PersistentVolumeClaim): void => reportRetained(context, claim);
   for (const each of created.toReversed())
     await deleteIfMarked(context, each, token, onRetained).catch((error: Error) =>
       reportLeftBehind(context, each, error),

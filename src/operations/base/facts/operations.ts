@@ -1,8 +1,8 @@
 // The restores and changes that are at work in a namespace, or were interrupted there. Each has a journal, a ConfigMap.
 
-import { parsedObject } from '../../../base/json.ts';
 import type { KubeObject } from '../../../schema/object.ts';
-import { phaseIn } from '../operation-record.ts';
+import type { JournalKind } from '../stored/journals.ts';
+import { decodeJournal, hasRecord } from '../stored/journals.ts';
 import type { World } from '../world.ts';
 
 /**
@@ -39,15 +39,34 @@ export interface Operation {
   readonly copy: { readonly member: string; readonly path: string } | undefined;
 }
 
-const DISRUPTIONS = ['cutOver', 'disruption', 'replaced', 'replacing', 'swap'];
+/** The fields of either kind of journal that are read here. Other users may write a journal, so any may be missing. */
+interface Recorded {
+  readonly command?: unknown;
+  readonly path?: unknown;
+  readonly phase?: unknown;
+  readonly swap?: unknown;
+  readonly replaced?: unknown;
+  readonly replacement?: unknown;
+  readonly recreation?: unknown;
+  readonly disruption?: { readonly member?: unknown; readonly copy?: { readonly path?: unknown } };
+}
 
-function operationIn({ kind, metadata, data }: KubeObject, now: number): Operation | undefined {
-  const [journal = '', operation, workload = ''] = JOURNAL.exec(metadata.name ?? '') ?? [];
-  const { state: text, holder, updatedAt } = (data ?? {}) as Readonly<Record<string, string>>;
-  if (kind !== 'ConfigMap' || operation === undefined || text === undefined) return undefined;
-  const state = parsedObject<Readonly<Record<string, unknown>>>(text) ?? {};
-  const { command, path } = state;
-  const { member, copy } = (state.disruption ?? {}) as { member?: unknown; copy?: { path?: unknown } };
+function recordIn(kind: JournalKind, journal: KubeObject): Recorded {
+  const decoded = decodeJournal<Recorded>(kind, journal);
+  return decoded.status === 'read' ? decoded.record : {};
+}
+
+function isDisruptive(record: Recorded): boolean {
+  const { phase = 'preparing', swap, replaced, replacement, recreation, disruption } = record;
+  return phase !== 'preparing' || [swap, replaced, replacement, recreation, disruption].some(Boolean);
+}
+
+function operationIn(object: KubeObject, now: number): Operation | undefined {
+  const [journal = '', operation, workload = ''] = JOURNAL.exec(object.metadata.name ?? '') ?? [];
+  if (object.kind !== 'ConfigMap' || operation === undefined || !hasRecord(object)) return undefined;
+  const record = recordIn(operation as JournalKind, object);
+  const { command, path } = record;
+  const { member, copy } = record.disruption ?? {};
   return {
     kind: operation === 'restore' ? 'restore' : 'change',
     workload,
@@ -55,8 +74,8 @@ function operationIn({ kind, metadata, data }: KubeObject, now: number): Operati
     command: typeof command === 'string' && COMMAND.test(command) ? command : undefined,
     backup: typeof path === 'string' && path !== '' ? path : undefined,
     copy: typeof member === 'string' && typeof copy?.path === 'string' ? { member, path: copy.path } : undefined,
-    isRunning: isAlive({ holder, updatedAt: Number(updatedAt) }, now),
-    isDisruptive: phaseIn(operation, state) !== 'preparing' || DISRUPTIONS.some((field) => state[field] !== undefined),
+    isRunning: isAtWork(object, now),
+    isDisruptive: isDisruptive(record),
   };
 }
 
@@ -68,9 +87,7 @@ export function isAtWork({ data }: KubeObject, now: number): boolean {
 
 /** The member that a journal's change is stopping. Undefined if that change is not running. */
 export function memberStoppedBy(journal: KubeObject, now: number): unknown {
-  const { state = '' } = (journal.data ?? {}) as Readonly<Record<string, string>>;
-  const { disruption } = parsedObject<{ readonly disruption?: { readonly member?: unknown } }>(state) ?? {};
-  return isAtWork(journal, now) ? disruption?.member : undefined;
+  return isAtWork(journal, now) ? recordIn('change', journal).disruption?.member : undefined;
 }
 
 /** An unfinished rotation is left out while a change, which may be that rotation, has the workload's lock. */

@@ -9,7 +9,9 @@ import { accepts, flagFor, refuseUnlessAccepted } from '../../custody/risks.ts';
 import { appendedHint, progress } from '../../policy/reasons.ts';
 import { HOLD_SECONDS, RestartCopy } from '../../policy/restart-copy.ts';
 import { reportOf } from '../../policy/snapshot.ts';
-import type { Disruption, Run } from '../change.ts';
+import type { Run } from '../change.ts';
+import type { Disruption } from '../change-record.ts';
+import { detailsOf } from '../change-record.ts';
 import { OtherData, RestartUndone, revertSpec } from '../set/revert.ts';
 import { waitUntil } from '../wait.ts';
 import { podNamed } from './hold.ts';
@@ -126,7 +128,8 @@ async function withFreshHistory(run: Run, member: string): Promise<RestartCopy> 
  */
 export async function confirmStart(run: Run, member: string, copy: DataCopy, isWatched: boolean): Promise<void> {
   const { context, journal, options } = run;
-  const { memory, former } = journal.state;
+  const { memory } = journal.state;
+  const former = detailsOf(journal.state, 'recreate')?.former;
   let copies = await untilLoaded(run, member);
   const mayBeOutdated = !isWatched && !recordsLoss(run.recalled);
   if (mayBeOutdated && (await copies.isEmptiedByClients(copy))) copies = await withFreshHistory(run, member);

@@ -8,9 +8,12 @@ import { unlessForbidden } from '../../base/reads.ts';
 import { advance } from '../../custody/custodian.ts';
 import { LOSS_ADVICE, recordsLoss } from '../../custody/losses.ts';
 import { accepts } from '../../custody/risks.ts';
-import { setsIn, updateSet } from '../../custody/swap/volume-set.ts';
+import type { MemberSet } from '../../custody/volume-sets/set.ts';
+import { setsIn, updateSet } from '../../custody/volume-sets/store.ts';
 import { whyUnsteady } from '../../policy/crash-loop.ts';
-import type { Disruption, Run, Step } from '../change.ts';
+import type { Run, Step } from '../change.ts';
+import type { Disruption } from '../change-record.ts';
+import { detailsOf } from '../change-record.ts';
 import { RestartUndone } from '../set/revert.ts';
 import { waitUntil } from '../wait.ts';
 import { complete } from './actions.ts';
@@ -46,7 +49,8 @@ export async function untilHealthy(run: Run, name: string, roles = new RoleWatch
     return why?.message ?? null;
   });
   for (const kept of (await setsIn(run.context, run.options.namespace).catch(unlessForbidden)) ?? [])
-    if (kept.member === name && !kept.isOutdated) await updateSet(run.context, kept, { isOutdated: true });
+    if (kept.kind === 'member' && kept.member === name && kept.phase !== 'outdated')
+      await updateSet<MemberSet>(run.context, kept, { phase: 'outdated' });
   roles.conclude();
 }
 
@@ -194,7 +198,8 @@ export async function restart(
     crashes: crashesOf(pod),
     hasLed: roles.hasLed,
   });
-  const { former, standing } = run.journal.state;
+  const { standing } = run.journal.state;
+  const former = detailsOf(run.journal.state, 'recreate')?.former;
   if (former && standing && !gate.isUndo && !roles.hasLed && !accepts(run.options, 'broken-connections'))
     await confirmPorts(run, member, standing);
 }

@@ -15,7 +15,9 @@ import { PolicyReader, readPolicyOf } from '../../policy/reader.ts';
 import { allMembers } from '../../policy/sets.ts';
 import { dataImage, imageOf, isObserved, type PolicySnapshot } from '../../policy/snapshot.ts';
 import { withAnswers } from '../../policy/status.ts';
-import type { ChangeState, Run } from '../change.ts';
+import type { Run } from '../change.ts';
+import type { CheckLogin } from '../change-record.ts';
+import { detailsOf } from '../change-record.ts';
 
 /**
  * The state of a database at one moment. If the StatefulSet has no DataPolicy, the `policy` field holds a placeholder
@@ -42,7 +44,7 @@ export function memberIn({ snapshot }: View, name: string): Member {
   return member;
 }
 
-function withLogin(policy: DataPolicy, login: ChangeState['login']): DataPolicy {
+function withLogin(policy: DataPolicy, login: CheckLogin | undefined): DataPolicy {
   if (login === undefined) return policy;
   const { passwordFile: _file, passwordVariable: _variable, ...rest } = policySpec(policy).connection;
   return { ...policy, spec: { ...policy.spec, connection: { ...rest, ...login } } };
@@ -56,7 +58,7 @@ export async function look(run: Run, { member = '', query = true } = {}): Promis
   const { context, options, journal } = run;
   const { client, clock } = context;
   const { namespace } = options;
-  const { focus: name = options.name, login } = journal.state;
+  const { focus: name = options.name, login } = detailsOf(journal.state, 'rotate') ?? {};
   const reader = new PolicyReader({ client, clock, asUser: true });
   const stored = await readPolicyOf(client, namespace, name).catch((error: unknown) => {
     unlessForbidden(error);

@@ -12,13 +12,15 @@ import { placeOf, record, volumesInService } from '../../custody/custodian.ts';
 import { afterMigration } from '../../custody/decide.ts';
 import { readLedger } from '../../custody/ledger.ts';
 import { aliasSpec, type Backend } from '../../custody/migration/aliases.ts';
-import { firstLabels } from '../../custody/migration/belongings.ts';
+import { firstLabels, isService } from '../../custody/migration/belongings.ts';
 import { externalServer } from '../../custody/migration/external.ts';
 import { hasSameLayout, successorText } from '../../custody/migration/sides.ts';
 import { checkSideServes } from '../../custody/migration/switch.ts';
 import { flagFor } from '../../custody/risks.ts';
 import { confirmServing } from '../../custody/swap/confirm.ts';
-import { replacedIn, setName, updateSet, type VolumeSet, volumeNames } from '../../custody/swap/volume-set.ts';
+import type { MigrationSet } from '../../custody/volume-sets/set.ts';
+import { replacedIn, setName, volumeNames } from '../../custody/volume-sets/set.ts';
+import { updateSet } from '../../custody/volume-sets/store.ts';
 import { migrationOf } from '../../databases/day-two.ts';
 import { PENDING_MS } from '../../movers/mover.ts';
 import { workloadOf } from '../../workload/database.ts';
@@ -72,9 +74,9 @@ export async function untilAnswering(
 const START_MS = 5 * 60_000;
 
 /** @throws OperationError if a Service that led to the old primary does not lead to `pod` */
-async function checkServices({ context }: Run, kept: VolumeSet, pod: Pod, external?: Backend): Promise<void> {
-  const { own, replaces } = kept.migration!;
-  for (const recorded of kept.objects.filter(({ kind }) => kind === 'Service')) {
+async function checkServices({ context }: Run, kept: MigrationSet, pod: Pod, external?: Backend): Promise<void> {
+  const { own, replaces } = kept.migration;
+  for (const recorded of kept.objects.filter(isService)) {
     const reaches = ({ spec }: KubeObject, labels: Labels | undefined): boolean =>
       selects({ matchLabels: spec.selector }, labels);
     const ledToPrimary =
@@ -91,10 +93,10 @@ async function checkServices({ context }: Run, kept: VolumeSet, pod: Pod, extern
  * Checks that the whole new database serves. If it has what was compared before its start, that proves the `kept` volumes
  * superseded.
  */
-export async function confirmArrival(run: MigrationRun, kept: VolumeSet): Promise<void> {
+export async function confirmArrival(run: MigrationRun, kept: MigrationSet): Promise<void> {
   const { context } = run;
   const { namespace, migration } = kept;
-  if (migration?.external !== undefined) {
+  if (migration.external !== undefined) {
     const { pod, backend } = await externalServer(context, namespace, migration.external);
     if (!isReady(pod)) throw new OperationError(`${nameOf(pod)} is not Ready`);
     return checkServices(run, kept, pod, backend);
@@ -111,7 +113,7 @@ export async function confirmArrival(run: MigrationRun, kept: VolumeSet): Promis
   const { pod } = await findLeader(context, set, profile, 3);
   await checkServices(run, kept, pod);
   await checkSideServes(context, namespace, workload);
-  if (migration?.compared === undefined) return;
+  if (migration.compared === undefined) return;
   const { volume, fingerprint } = migration.compared;
   const isOnCopy = Object.values(await volumesInService(context, { namespace, workload: set })).includes(volume);
   const found = await ask(memberOf(context, set, profile, nameOf(pod)), migrationOf(profile.name)!.describe);

@@ -20,8 +20,10 @@ import { keyOfObject } from '../../custody/migration/belongings.ts';
 import { bindingOf, parkedClaim } from '../../custody/swap/bindings.ts';
 import { volumeOf } from '../../custody/swap/rebind.ts';
 import { newSetId, swapVolumes } from '../../custody/swap/swap.ts';
-import { parkedName, updateSet } from '../../custody/swap/volume-set.ts';
+import { parkedName } from '../../custody/volume-sets/set.ts';
+import { updateSet } from '../../custody/volume-sets/store.ts';
 import type { DescribedServer, Description, Facts } from '../../databases/migration-driver.ts';
+import type { Objection } from '../../databases/upgrade-driver.ts';
 import { containerFor } from '../../members/select.ts';
 import { PENDING_MS } from '../../movers/mover.ts';
 import { addressOf, nameOf } from '../../workload/objects.ts';
@@ -37,7 +39,7 @@ import { claimInService } from '../volumes/swap.ts';
 import { withStallLimit } from '../wait.ts';
 import { untilAnswering } from './arrival.ts';
 import { type ClosedServer, startClosedServer, withDefaultLimits } from './closed-server.ts';
-import { ask, checkEqual, checkNeeds, fingerprintOf } from './compare.ts';
+import { ask, checkClients, checkEqual, fingerprintOf } from './compare.ts';
 import { COPY, type DirectoryCopy, type Route, withDirectoryCopy } from './copy.ts';
 import { type Destination, primaryOf } from './destination.ts';
 import { checkLogins } from './logins.ts';
@@ -50,6 +52,8 @@ interface FileMove {
   readonly destination: Destination;
   readonly route: Route;
   readonly waitsForProbes: boolean;
+  /** A schedule ships the source's log, and will follow the database. */
+  readonly shipsLog: boolean;
   /** Runs just before the source stops. */
   beforeStop(): Promise<void>;
   /** Judges the new, empty server. */
@@ -97,6 +101,13 @@ function layoutOf({ directory, obstacle }: Description, container: Container, vo
   return { copy, dataPath: data.path, path: storedAt(copy, container)!.path };
 }
 
+function logObjections({ source, shipsLog }: FileMove, { description }: DescribedServer): readonly Objection[] {
+  const obstacle = shipsLog ? source.driver.whyNoLog?.(description.setting) : undefined;
+  if (obstacle === undefined) return [];
+  const why = `in the new server ${obstacle}, so its schedule could no longer ship the log for point-in-time recovery. Change that in the new manifests`;
+  return [{ why, risk: 'partial-backup' }];
+}
+
 /** Creates the new volume, and lets the new manifests initialize it. */
 async function stage(run: MigrationRun, move: FileMove) {
   const { context, options } = run;
@@ -131,7 +142,7 @@ async function stage(run: MigrationRun, move: FileMove) {
   const layout = layoutOf(described.description, container, volume);
   await move.onEmpty?.(described, layout.copy);
   const adoption = await source.driver.adoption(source, described, layout.copy);
-  const notes = [...adoption.notes, ...overrule(adoption.objections, options)];
+  const notes = [...adoption.notes, ...overrule([...adoption.objections, ...logObjections(move, described)], options)];
   const namesUser =
     (container.securityContext?.runAsUser ?? set.spec.template.spec.securityContext?.runAsUser) !== undefined;
   const user = namesUser || !adoption.serveOld ? undefined : Number(await empty.member.text(['id', '-u']));
@@ -200,7 +211,7 @@ async function compare(
   checkEqual(expected.holds, new Map([...found.holds, ...finished]));
   if (hasHalved(found.items + FEW_ITEMS, expected.items))
     throw new OperationError(`the new server has only ${found.items} of ${expected.items} keys`);
-  checkNeeds(expected, found, options);
+  checkClients(source.driver, expected, found, options);
   await checkLogins(context, server, source.working);
   // The command may end with its container.
   if (adoption.shutDown) await server.member.run(adoption.shutDown).catch(() => context.signal.throwIfAborted());
@@ -247,12 +258,13 @@ export async function moveFiles(run: MigrationRun, move: FileMove): Promise<Arri
   const copied = { digests: { [nameOf(source.claim)]: digest }, directory: source.path, checksums, moverImage };
   const { outgoing } = stopped.swap;
   const compared = { volume: nameOf(volume), fingerprint };
-  await updateSet(context, outgoing, { migration: { ...outgoing.migration!, compared } });
+  await updateSet(context, outgoing, { migration: { ...outgoing.migration, compared } });
   if (!isWhole)
     await updateLedger(context, placeOf(outgoing), (ledger) =>
-      withStates(ledger, [source.claim.spec.volumeName], 'unique'),
+      withStates(ledger, [source.claim.spec.volumeName!], 'unique'),
     );
-  await journal.save({ phase: 'prepared', cutOver: { id, copied } });
+  const copy = { identity: undefined, changedId: undefined, source: copied };
+  await journal.save({ replacement: { kind: 'cut-over', phase: 'prepared', id, copy } });
   context.report({ kind: 'waiting', reason: 'swapping the volumes' });
   await swapVolumes(context, stopped.swap);
   if (!(await settleCutOver(run))) throw startedAgain(run);

@@ -9,10 +9,10 @@ import { isDone } from '../../base/facts/pod-facts.ts';
 import { unlessForbidden } from '../../base/reads.ts';
 import { listed, plural } from '../../base/text.ts';
 import { aliasSpec, type Backend } from '../../custody/migration/aliases.ts';
-import { keyOfObject, liveBelongings } from '../../custody/migration/belongings.ts';
+import { isService, keyOfObject, liveBelongings } from '../../custody/migration/belongings.ts';
 import { whyNotKeepable } from '../../custody/migration/helm-release.ts';
 import { accepts, flagFor, type RiskId } from '../../custody/risks.ts';
-import type { Part } from '../../custody/swap/volume-set.ts';
+import type { Part } from '../../custody/volume-sets/set.ts';
 import { configurationOf } from '../../workload/configuration.ts';
 import { nameOf, typed } from '../../workload/objects.ts';
 import { podsIn } from '../../workload/pods/claims.ts';
@@ -94,9 +94,7 @@ export async function planServices(
   { parts: own, objects }: Pick<Destination, 'parts' | 'objects'>,
   external?: Backend,
 ): Promise<{ readonly risks: readonly string[]; readonly waitsForProbes: boolean }> {
-  const services = (await liveBelongings(run.context, run.options.namespace, source.parts)).filter(
-    ({ kind }) => kind === 'Service',
-  );
+  const services = (await liveBelongings(run.context, run.options.namespace, source.parts)).filter(isService);
   const isReplaced = (service: KubeObject): boolean => objects.map(keyOfObject).includes(keyOfObject(service));
   const aliases = services.filter(
     (each) => !isReplaced(each) && aliasSpec(each, { own, replaces: source.parts }, external),

@@ -5,7 +5,7 @@ import { OperationError } from '../../base/context.ts';
 import { hasHalved } from '../../base/fact.ts';
 import { listed } from '../../base/text.ts';
 import { type Acceptance, accepts, flagFor } from '../../custody/risks.ts';
-import type { Description, Facts } from '../../databases/migration-driver.ts';
+import type { Description, Facts, MigrationDriver } from '../../databases/migration-driver.ts';
 import { type Member, rowsOf } from '../../workload/transfer/member.ts';
 
 export interface Difference {
@@ -50,8 +50,12 @@ export function checkEqual(source: Facts, target: Facts): void {
   if (why !== undefined) throw new OperationError(why);
 }
 
-/** @throws OperationError if the new server lacks a setting that clients need, and the user has not accepted that */
-export function checkNeeds({ needs }: Description, { setting }: Description, options: Acceptance): void {
+/** @throws OperationError if the new server would lock clients out or admit others, and the user has not accepted that */
+export function checkClients(driver: MigrationDriver, from: Description, to: Description, options: Acceptance): void {
+  const { needs } = from;
+  const { setting } = to;
+  const exposure = accepts(options, 'open-network') ? undefined : driver.whyMoreOpen?.(from, to);
+  if (exposure !== undefined) throw new OperationError(`${exposure}, or pass ${flagFor('open-network')}`);
   const unmet = [...needs].filter(([name, value]) => setting.get(name) !== value).map((each) => each.join(' = '));
   if (unmet.length > 0 && !accepts(options, 'broken-connections'))
     throw new OperationError(

@@ -7,9 +7,11 @@ import { quantityValue } from '../../../base/quantity.ts';
 import { NETWORK_POLICIES } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { deniedConnection } from '../../base/facts/network-policies.ts';
+import type { PersistentVolumeClaim } from '../../base/observed.ts';
 import { unlessForbidden } from '../../base/reads.ts';
 import { listed } from '../../base/text.ts';
 import { flagFor } from '../../custody/risks.ts';
+import { requestOf } from '../../custody/swap/bindings.ts';
 import { compact, shell } from '../../databases/shell/script.ts';
 import { Movers } from '../../movers/mover.ts';
 import { READER, VOLUMES } from '../../movers/mover-pod.ts';
@@ -42,7 +44,7 @@ interface Ends {
   readonly source: Source;
   /** The new workload, and its staged claim on `node`. */
   readonly set: StatefulSet;
-  readonly claim: KubeObject;
+  readonly claim: PersistentVolumeClaim;
   readonly node: string | undefined;
   /** The directories of the copy and of the empty database, within that claim. */
   readonly path: string;
@@ -104,7 +106,7 @@ export async function withDirectoryCopy<T>(
         from: { mover: reader, path: from },
         to: { mover: writer, path: to },
       };
-      await checkRoom(copy, quantityValue(claim.status?.capacity?.storage ?? claim.spec.resources.requests.storage));
+      await checkRoom(copy, quantityValue(claim.status?.capacity?.storage ?? requestOf(claim)));
       return copy;
     };
     const early = isOffline ? undefined : await connect();
@@ -154,16 +156,16 @@ export function secondsToCopy(bytes: number, [first, idle]: readonly Pass[]): nu
 }
 
 /** @throws OperationError if the data exceeds the new claim's request. The copy also measures the volume itself. */
-export async function checkFits(source: Source, claim: KubeObject): Promise<void> {
+export async function checkFits(source: Source, claim: PersistentVolumeClaim): Promise<void> {
   const { all } = await sizesIn(source);
-  const why = whyTooFull(nameOf(source.claim), 1024 * all, quantityValue(claim.spec.resources.requests.storage));
+  const why = whyTooFull(nameOf(source.claim), 1024 * all, quantityValue(requestOf(claim)));
   if (why !== undefined) refuse(`${why}. Give claim ${nameOf(claim)} more storage in the new manifests`);
 }
 
 export async function planRoute(
   run: MigrationRun,
   source: Source,
-  claim: KubeObject,
+  claim: PersistentVolumeClaim,
 ): Promise<{ readonly route: Route; readonly risks: readonly string[] }> {
   const { context, options } = run;
   const { namespace } = options;

@@ -7,6 +7,7 @@ import type { Labels } from '../../../schema/selectors.ts';
 import { keyText } from '../../accounts/sources.ts';
 import { memberClaims } from '../../backup/restore/storage.ts';
 import { failedTo } from '../../base/context.ts';
+import type { PersistentVolumeClaim } from '../../base/observed.ts';
 import {
   FORMER_UIDS_ANNOTATION,
   isPlaceholder,
@@ -16,7 +17,7 @@ import {
 import { belongingsAmong, keyOfObject, liveBelongings } from '../../custody/migration/belongings.ts';
 import { isClaimOfAny, parkedClaim, successorOf } from '../../custody/swap/bindings.ts';
 import { claimsIn } from '../../custody/swap/rebind.ts';
-import type { Part } from '../../custody/swap/volume-set.ts';
+import type { Part } from '../../custody/volume-sets/set.ts';
 import type { DataProfile } from '../../databases/profile.ts';
 import { namedClaimsOf } from '../../workload/claims.ts';
 import { nameOf, typed } from '../../workload/objects.ts';
@@ -37,7 +38,7 @@ export interface Destination {
   /** What they need, and the namespace has already. */
   readonly existing: readonly KubeObject[];
   /** The primary's claim, under its final name. */
-  readonly claim: KubeObject;
+  readonly claim: PersistentVolumeClaim;
   readonly risks: readonly string[];
 }
 
@@ -69,7 +70,7 @@ async function claimFor(
   source: Source,
   parts: readonly Part[],
   manifests: readonly KubeObject[],
-): Promise<KubeObject> {
+): Promise<PersistentVolumeClaim> {
   const {
     context,
     options: { namespace },
@@ -82,16 +83,19 @@ async function claimFor(
   );
   if (taken !== undefined)
     refuse(`claim ${nameOf(taken)} already has a volume, which may hold data. Save what you need, and delete it`);
-  const named = (each: KubeObject): boolean => each.kind === 'PersistentVolumeClaim' && nameOf(each) === name;
+  const named = (each: KubeObject): each is PersistentVolumeClaim =>
+    each.kind === 'PersistentVolumeClaim' && nameOf(each) === name;
   const [given, live] = [manifests.find(named), claims.find(named)];
   const wanted =
     memberClaims(set, set.spec.ordinals?.start ?? 0, {}).find(named) ??
-    (given && (await adopted(run, source.set, given))) ??
+    (given && ((await adopted(run, source.set, given)) as PersistentVolumeClaim)) ??
     (live && successorOf(live)) ??
     refuse(`neither the manifests nor the namespace have claim ${name}`);
   // The API server fills in the default class.
   const { spec } = await context.client
-    .create<KubeObject>({ ...PERSISTENT_VOLUME_CLAIMS, namespace }, parkedClaim(wanted, 'check-new'), { dryRun: true })
+    .create<PersistentVolumeClaim>({ ...PERSISTENT_VOLUME_CLAIMS, namespace }, parkedClaim(wanted, 'check-new'), {
+      dryRun: true,
+    })
     .catch(failedTo(context, `nothing was changed, because claim ${name} would be rejected`));
   const annotations = { ...wanted.metadata.annotations, [FORMER_UIDS_ANNOTATION]: source.claim.metadata.uid ?? '' };
   const claim = { ...wanted, metadata: { ...wanted.metadata, annotations }, spec };
@@ -158,12 +162,12 @@ export async function planDestination(
   };
   const parts: Part[] = [];
   for (const part of paired)
-    parts.push({ ...part, workload: withAnnotations(await adopted(run, source.set, part.workload), marks) });
+    parts.push({ ...part, workload: typed(withAnnotations(await adopted(run, source.set, part.workload), marks)) });
   const claim = await claimFor(run, source, parts, manifests);
   const claims = (await claimsIn(context, namespace)).map(nameOf);
   const otherClaims = namedClaimsOf(
     set,
-    manifests.filter(({ kind }) => kind === 'PersistentVolumeClaim'),
+    manifests.filter((each): each is PersistentVolumeClaim => each.kind === 'PersistentVolumeClaim'),
   ).filter((each) => ![nameOf(claim), ...claims].includes(nameOf(each)));
   const objects: KubeObject[] = [];
   for (const each of [...given, ...otherClaims]) objects.push(await adopted(run, source.set, each));

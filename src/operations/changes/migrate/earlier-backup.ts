@@ -7,6 +7,7 @@ import type { KubeObject } from '../../../schema/object.ts';
 import { nullIfMissing } from '../../base/reads.ts';
 import { type Rehearsed, readLedger, updateLedger } from '../../custody/ledger.ts';
 import { namesNeeded } from '../../workload/references.ts';
+import { backupIn } from '../change-record.ts';
 import { planTest } from '../upgrade/rehearse.ts';
 import type { MigrationRun } from './options.ts';
 import type { Source } from './source.ts';
@@ -63,7 +64,7 @@ export async function earlierBackup(run: MigrationRun, source: Source): Promise<
 export async function rememberBackup(run: MigrationRun, source: Source): Promise<void> {
   const { context, options, journal } = run;
   const rehearsed: Rehearsed = {
-    backup: journal.state.backup!,
+    backup: backupIn(journal.state)!,
     takenAt: rfc3339(context.clock.now()),
     circumstances: await circumstancesOf(run, source),
   };

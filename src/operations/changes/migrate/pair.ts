@@ -3,7 +3,7 @@
 import type { KubeObject } from '../../../schema/object.ts';
 import { listed } from '../../base/text.ts';
 import { belongingsAmong } from '../../custody/migration/belongings.ts';
-import type { Part } from '../../custody/swap/volume-set.ts';
+import type { Part } from '../../custody/volume-sets/set.ts';
 import { managedBy, migrationOf } from '../../databases/day-two.ts';
 import { PROFILES } from '../../databases/index.ts';
 import { type DataProfile, PROFILE_ANNOTATION } from '../../databases/profile.ts';

@@ -4,10 +4,12 @@ import { PERSISTENT_VOLUMES } from '../../../client/resources.ts';
 import { type Context, OperationError, SILENT, uncancellable } from '../../base/context.ts';
 import { claimsIn, volumeOf } from '../../custody/swap/rebind.ts';
 import { liveVersionOf, nameOf } from '../../workload/objects.ts';
+import { newChangeState } from '../change-record.ts';
+import { runOf, whileLocked } from '../lock.ts';
+import { settle } from '../settle.ts';
 import { asDetail, planTest, runTest } from '../upgrade/rehearse.ts';
 import { untilAnswering } from './arrival.ts';
 import { type Difference, differencesOf } from './compare.ts';
-import { newRun, whileLocked } from './lock.ts';
 import type { Arrival, Method, MigrationRun } from './options.ts';
 import { anyLogin, readSource, type Source } from './source.ts';
 
@@ -37,18 +39,19 @@ export async function rehearse(run: MigrationRun, source: Source, method: Method
   const migrateCopy = async (): Promise<void> => {
     // Its warnings would name objects that are about to be deleted. The restore holds the lock under the workload's name.
     const context = { ...run.context, report: asDetail(run.context), ...SILENT };
-    const within = newRun(
-      context,
-      { ...run.options, namespace, name: `${run.options.name}-rehearsal` },
-      run.journal.state.command,
-    );
+    const { command, details } = run.journal.state;
+    const options = { ...run.options, namespace, name: `${run.options.name}-rehearsal` };
+    const within = runOf(context, options, newChangeState(context, command, details));
     const set = await liveVersionOf(context, namespace, target.set);
     if (set === null) throw new OperationError('the restored copy was deleted');
     await untilAnswering(within, set, anyLogin(source), false);
     const copy = await readSource(within, set);
-    const arrival = await whileLocked(within, () => method.rehearse(within, copy)).finally(() =>
-      deleteVolumesWith(uncancellable(context), namespace),
-    );
+    const work = async (): Promise<Arrival> => {
+      const arrival = await method.rehearse(within, copy);
+      await settle(within);
+      return arrival;
+    };
+    const arrival = await whileLocked(within, work).finally(() => deleteVolumesWith(uncancellable(context), namespace));
     result = {
       ...arrival,
       differences: differencesOf(source.description.setting, arrival.description.setting),

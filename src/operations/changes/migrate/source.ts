@@ -1,13 +1,13 @@
 // Reads the database that is to be migrated.
 
 import type { StatefulSet } from '../../../api/generated/types/apps.ts';
-import type { KubeObject } from '../../../schema/object.ts';
 import { readSources } from '../../accounts/sources.ts';
 import { failedTo } from '../../base/context.ts';
 import { isWithin, mountHolding, storedAt } from '../../base/facts/lasting.ts';
 import { ordinalIn } from '../../base/facts/owner.ts';
+import type { PersistentVolumeClaim } from '../../base/observed.ts';
 import { listed } from '../../base/text.ts';
-import type { Part } from '../../custody/swap/volume-set.ts';
+import type { Part } from '../../custody/volume-sets/set.ts';
 import { MANAGED, migrationOf } from '../../databases/day-two.ts';
 import { configuredIn } from '../../databases/directories.ts';
 import type { DescribedServer, MigrationDriver } from '../../databases/migration-driver.ts';
@@ -32,7 +32,7 @@ export interface Source extends Reachable, DescribedServer {
   readonly driver: MigrationDriver;
   /** The primary's workload, and then those of its replicas. */
   readonly parts: readonly Part[];
-  readonly claim: KubeObject;
+  readonly claim: PersistentVolumeClaim;
   /** The data directory, within that claim. */
   readonly path: string;
   /** The accounts in its manifests, and those of them that can log in over the network. */

@@ -1,13 +1,15 @@
 // Begins a cut-over. From here on, changes/settle-cut-over.ts finishes or undoes it.
 
 import { rfc3339Micro } from '../../../base/time.ts';
+import type { Pod } from '../../base/observed.ts';
 import { isMarked } from '../../custody/created.ts';
 import { holdClaimNames } from '../../custody/migration/placeholders.ts';
 import { withOrigin } from '../../custody/migration/sides.ts';
 import { retain } from '../../custody/swap/rebind.ts';
 import { stopWorkload } from '../../custody/swap/stop.ts';
 import { newSetId, recordOutgoing } from '../../custody/swap/swap.ts';
-import { createSet, type Migration, type Swap, type VolumeSet } from '../../custody/swap/volume-set.ts';
+import type { Migration, MigrationSet, Swap } from '../../custody/volume-sets/set.ts';
+import { createSet } from '../../custody/volume-sets/store.ts';
 import { detached, liveVersionOf } from '../../workload/objects.ts';
 import { referenceTo } from '../../workload/workload.ts';
 import type { Run } from '../change.ts';
@@ -17,14 +19,14 @@ import { protectOtherData } from './replicas.ts';
 import type { Source } from './source.ts';
 
 export interface Stopped {
-  readonly swap: Swap;
+  readonly swap: Swap<MigrationSet>;
   /** When the primary was told to stop, on the monotonic clock. */
   readonly at: number;
   /** @throws OperationError if the source may have run since */
   check(): Promise<void>;
 }
 
-type Incoming = Pick<VolumeSet, 'id' | 'workload' | 'bindings' | 'objects'> & {
+type Incoming = Pick<MigrationSet, 'id' | 'workload' | 'bindings' | 'objects'> & {
   readonly migration: Omit<Migration, 'replaces'>;
 };
 
@@ -35,17 +37,24 @@ export async function stopSource(run: MigrationRun, source: Source, given: Incom
     options: { namespace },
   } = run;
   const replaces = source.parts.map((part) => ({ ...part, workload: detached(part.workload) }));
-  const incoming: VolumeSet = {
-    ...{ ...given, namespace, templates: [], isUnused: true },
+  const incoming: MigrationSet = {
+    ...given,
+    kind: 'migration',
+    phase: 'staged',
+    namespace,
+    workloadUid: undefined,
+    templates: [],
+    leaderRecords: [],
     bindings: given.bindings.map((each) => withOrigin(each, source.set, source.claim)),
     createdAt: rfc3339Micro(context.clock.now()),
     reason: `migrated from ${referenceTo(source.set)}`,
     migration: { ...given.migration, replaces },
   };
-  await journal.save({ cutOver: { id: incoming.id } });
+  await journal.save({ replacement: { kind: 'cut-over', phase: 'preparing', id: incoming.id } });
   await createSet(context, incoming);
   const details = { id: newSetId(context, 'old'), reason: `before its migration to ${to}`, objects: incoming.objects };
-  const outgoing = await recordOutgoing(context, incoming, details, (pod) => isMarked(pod, journal.state.token));
+  const isHelper = (pod: Pod): boolean => isMarked(pod, journal.state.token);
+  const outgoing = (await recordOutgoing(context, incoming, details, isHelper)) as MigrationSet;
   await protectOtherData(run, source, outgoing);
   await retain(context, outgoing.bindings);
   await holdClaimNames(context, incoming);

@@ -7,11 +7,12 @@ import type { KubeObject } from '../../../schema/object.ts';
 import { databaseOnly, unshared, withoutBystanders, withPod } from '../../backup/restore/isolation.ts';
 import { offline } from '../../backup/restore/offline.ts';
 import { failedTo } from '../../base/context.ts';
+import type { PersistentVolumeClaim } from '../../base/observed.ts';
 import { unlessForbidden } from '../../base/reads.ts';
 import { firstLabels, keyOfObject } from '../../custody/migration/belongings.ts';
-import { extendJobRoles } from '../../custody/migration/protection.ts';
+import { extendJobRoles, formerSchedules } from '../../custody/migration/protection.ts';
 import { quotasIn, whyPodsExceed } from '../../custody/quota.ts';
-import type { Part } from '../../custody/swap/volume-set.ts';
+import type { Part } from '../../custody/volume-sets/set.ts';
 import { backupMethodOf } from '../../databases/backup-methods.ts';
 import { rulesOf } from '../../databases/day-two.ts';
 import type { Facts } from '../../databases/migration-driver.ts';
@@ -30,7 +31,7 @@ import { untilAnswering } from './arrival.ts';
 import { moveFiles } from './by-files.ts';
 import { checkSource } from './check-source.ts';
 import { checkReachable, planServices } from './clients.ts';
-import { ask, checkEqual, checkNeeds, expectedSettings } from './compare.ts';
+import { ask, checkClients, checkEqual, expectedSettings } from './compare.ts';
 import { checkFits, planRoute, secondsToCopy, sizesIn } from './copy.ts';
 import { type Destination, planDestination, primaryOf } from './destination.ts';
 import { manifestObjections } from './manifest-faults.ts';
@@ -76,7 +77,7 @@ function destinationOfCopy(destination: Destination, source: Source, copy: Sourc
     parts: [{ workload, volume }],
     objects: objects.map((each) => changed.find((other) => keyOfObject(other) === keyOfObject(each)) ?? each),
     existing: [],
-    claim: forCopy(claim, namespace),
+    claim: forCopy(claim, namespace) as PersistentVolumeClaim,
   };
 }
 
@@ -166,7 +167,8 @@ export async function toManifests(run: MigrationRun, source: Source, parts: read
   const policy = isDeployment(set)
     ? await readPolicyOf(run.context.client, namespace, nameOf(source.set)).catch(unlessForbidden)
     : null;
-  const shared = { route, waitsForProbes };
+  const schedules = await formerSchedules(run.context, namespace, { own: destination.parts, replaces: source.parts });
+  const shared = { route, waitsForProbes, shipsLog: schedules.some(({ spec }) => spec.log !== undefined) };
   return {
     to: referenceTo(set),
     step: `copy the data to a new claim ${nameOf(destination.claim)}, stop ${referenceTo(source.set)}, copy the rest, compare, and start the new ${referenceTo(set)}`,
@@ -187,7 +189,9 @@ export async function toManifests(run: MigrationRun, source: Source, parts: read
       const notes: string[] = [];
       let empty: Facts = new Map();
       const arrival = await moveFiles(within, {
-        ...{ ...shared, source: copy, destination: ofCopy },
+        ...shared,
+        source: copy,
+        destination: ofCopy,
         async beforeStop() {},
         // A restored copy lacks some of what can stand in the way, such as replication slots.
         async onEmpty(server, path) {
@@ -200,7 +204,7 @@ export async function toManifests(run: MigrationRun, source: Source, parts: read
         ([name]) => name.startsWith('account ') && !copy.description.holds.has(name),
       );
       checkEqual(new Map(accounts), arrival.description.holds);
-      checkNeeds(source.description, arrival.description, within.options);
+      checkClients(source.driver, source.description, arrival.description, within.options);
       const setting = expectedSettings({
         source: source.description.setting,
         copy: copy.description.setting,

@@ -9,7 +9,7 @@ import { type ExternalServer, externalServer } from '../../custody/migration/ext
 import { accepts, flagFor } from '../../custody/risks.ts';
 import { stopWorkload } from '../../custody/swap/stop.ts';
 import { newSetId, swapVolumes } from '../../custody/swap/swap.ts';
-import { parkedName } from '../../custody/swap/volume-set.ts';
+import { parkedName } from '../../custody/volume-sets/set.ts';
 import type { Description } from '../../databases/migration-driver.ts';
 import { detached, nameOf } from '../../workload/objects.ts';
 import { containerAt, memberOf } from '../../workload/transfer/member.ts';
@@ -23,7 +23,7 @@ import { withStallLimit } from '../wait.ts';
 import { checkSource } from './check-source.ts';
 import { checkReachable, planServices } from './clients.ts';
 import { startClosedServer, TOOLS, withDefaultLimits } from './closed-server.ts';
-import { ask, checkEqual, checkNeeds } from './compare.ts';
+import { ask, checkClients, checkEqual } from './compare.ts';
 import { checkLogins, defaultUserOf, type Reachable, rejectedBy } from './logins.ts';
 import type { Method, MigrationRun } from './options.ts';
 import { anyLogin, type Source } from './source.ts';
@@ -129,7 +129,7 @@ export async function toServer(run: MigrationRun, source: Source, service: strin
     return { description, notes: [...notes, ...overrule(objections, options)] };
   };
   const { description, notes } = await inspect(planned);
-  checkNeeds(source.description, description, options);
+  checkClients(source.driver, source.description, description, options);
   const accounts = await planLogins(run, source, { ...planned, profile }, description);
   const { risks } = await planServices(run, source, { parts: [], objects: [] }, planned.backend);
   return {
@@ -169,7 +169,8 @@ export async function toServer(run: MigrationRun, source: Source, service: strin
         const kept = await swapVolumes(context, swap);
         const { identity, notes } = await load(within, source, parkedName(nameOf(source.claim), kept.id), server);
         for (const note of notes) context.warn('next-step', note);
-        await within.journal.save({ phase: 'prepared', cutOver: { id, identity, copied: { digests: {} } } });
+        const copy = { identity, changedId: undefined, source: { digests: {} } };
+        await within.journal.save({ replacement: { kind: 'cut-over', phase: 'prepared', id, copy } });
         for (const note of (await ask(server.member, server.driver.open)).note) context.warn('next-step', note);
       } catch (error) {
         if (within.journal.isHeld)

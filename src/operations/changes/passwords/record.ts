@@ -6,8 +6,9 @@ import type { KubeObject } from '../../../schema/object.ts';
 import type { Account } from '../../accounts/find.ts';
 import { decoded, type SecretKey } from '../../accounts/sources.ts';
 import { commandLine } from '../../base/commands.ts';
-import { JOURNAL_LABEL } from '../../base/operation-record.ts';
 import { nullIfMissing } from '../../base/reads.ts';
+import { whyUnreadable } from '../../base/stored/format.ts';
+import { decodeJournal, encodeJournal, JOURNAL_LABEL } from '../../base/stored/journals.ts';
 import { deleteOwn } from '../../custody/effects.ts';
 import { type Run, refuse } from '../change.ts';
 
@@ -53,15 +54,16 @@ export async function readRecord(run: Run, secret: SecretKey): Promise<Rotation 
   const name = recordName(secret);
   const object = await run.context.client.get<KubeObject>(secretsOf(run), name).catch(nullIfMissing);
   if (object === null) return null;
-  const { state, ...passwords } = decoded(object);
-  if (!state || !passwords.old || !passwords.new) refuse(`Secret ${name} is not the record of a rotation. Rename it`);
-  return { ...JSON.parse(state), ...passwords, hosts: [] };
+  const data = decoded(object);
+  const stored = decodeJournal<Rotation>('rotation', { ...object, data });
+  if (stored.status !== 'read' || !data.old || !data.new) refuse(whyUnreadable(`Secret ${name}`, stored));
+  return { ...stored.record, old: data.old, new: data.new, hosts: [] };
 }
 
 const dataOf = ({ old, new: next, hosts: _, ...state }: Rotation) => ({
   old: encoded(old),
   new: encoded(next),
-  state: encoded(JSON.stringify(state)),
+  record: encoded(encodeJournal('rotation', state).record),
 });
 
 export async function createRecord(run: Run, rotation: Rotation): Promise<void> {
@@ -82,12 +84,9 @@ async function createNotice(run: Run, rotation: Rotation, { metadata: { name, ui
   const { context, options, journal } = run;
   const ownerReferences = [{ apiVersion: 'v1', kind: 'Secret', name, uid }];
   const metadata = { name: noticeName(rotation), labels: { [JOURNAL_LABEL]: 'rotation' }, ownerReferences };
-  const state = JSON.stringify({ command: finishing(run, rotation), startedAt: journal.state.startedAt });
+  const data = encodeJournal('rotation', { command: finishing(run, rotation), startedAt: journal.state.startedAt });
   await context.client
-    .create(
-      { ...CONFIG_MAPS, namespace: options.namespace },
-      { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { state } },
-    )
+    .create({ ...CONFIG_MAPS, namespace: options.namespace }, { apiVersion: 'v1', kind: 'ConfigMap', metadata, data })
     .catch(({ message }: Error) =>
       context.warn('fallback', `if this rotation fails, perdure why will not name it: ${message}`),
     );
@@ -99,7 +98,9 @@ export async function deleteRecord(run: Run, rotation: Rotation): Promise<void> 
 }
 
 export const updateRecord = (run: Run, rotation: Rotation): Promise<unknown> =>
-  run.context.client.patch(secretsOf(run), recordName(rotation.secret), 'merge', { data: dataOf(rotation) });
+  run.context.client.patch(secretsOf(run), recordName(rotation.secret), 'merge', {
+    data: { ...dataOf(rotation), state: null },
+  });
 
 export const finishing = ({ options }: Run, { sets, user }: Rotation): string =>
   commandLine(`rotate sts/${sets[0]}`, options, { user });

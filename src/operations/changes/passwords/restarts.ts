@@ -9,7 +9,9 @@ import { noted } from '../../base/warning.ts';
 import { containerFor } from '../../members/index.ts';
 import { leadersOf } from '../../policy/snapshot.ts';
 import { permissions } from '../../workload/permissions.ts';
-import { type ChangeState, inSequence, NO_WORK, type Run, type Step, type Work } from '../change.ts';
+import { inSequence, NO_WORK, type Run, type Step, type Work } from '../change.ts';
+import type { CheckLogin } from '../change-record.ts';
+import { saveDetails } from '../change-record.ts';
 import { planStops } from '../gate/evict.ts';
 import { podNamed } from '../gate/hold.ts';
 import { downtimeOf, restartOrder } from '../gate/judge.ts';
@@ -33,7 +35,7 @@ const LOCKED_OUT = ['ReadyButStateUnknown', 'RunningButStateUnknown', 'MemberSta
  * until the pod restarts, but some databases reject the old password as soon as it is changed. In a recovery, the
  * environment may hold a password that was never valid.
  */
-export const gateLogin = ({ isAdmin, isRecovery, profile, user, secret }: Rotation): ChangeState['login'] =>
+export const gateLogin = ({ isAdmin, isRecovery, profile, user, secret }: Rotation): CheckLogin | undefined =>
   isAdmin && (isRecovery || ENGINES.get(profile)?.overlap === 'none')
     ? { username: user, secret: { name: recordName(secret), passwordKey: 'new' } }
     : undefined;
@@ -58,7 +60,7 @@ async function planSet(run: Run, rotation: Rotation, view: View, hasBegun: boole
       description: `restart ${name}`,
       async run(within) {
         await expectInSecret(within, rotation, rotation.new);
-        await within.journal.save({ login });
+        await saveDetails(within, 'rotate', { login });
         // `revive` may already have replaced the pod.
         if (rotation.isRecovery && pod && (await podNamed(within, name))?.metadata.uid !== pod.metadata.uid) return;
         await inSet(within, setName, () => restart(within, name, { answers: overrides ? LOCKED_OUT : [] }));

@@ -9,6 +9,7 @@ import type { Peer } from '../../databases/driver.ts';
 import { credentialsIn, memberTransport, runningOf } from '../../members/index.ts';
 import { openSession } from '../../members/session.ts';
 import type { Run } from '../change.ts';
+import { noteDetails } from '../change-record.ts';
 import { look, type View } from '../gate/view.ts';
 import type { Rotation } from './record.ts';
 
@@ -40,11 +41,11 @@ export interface Server extends Peer {
 }
 
 /** Runs `work` with the journal's `focus` set, so that `look` reads the StatefulSet of that name. */
-export async function inSet<T>({ journal }: Run, focus: string, work: () => Promise<T>): Promise<T> {
-  journal.state = { ...journal.state, focus };
+export async function inSet<T>(run: Run, focus: string, work: () => Promise<T>): Promise<T> {
+  noteDetails(run, 'rotate', { focus });
   const result = await work();
   // Clear `focus` only on success. After a failure, the cleanup must look at the same StatefulSet as `work` did.
-  journal.state = { ...journal.state, focus: undefined };
+  noteDetails(run, 'rotate', { focus: undefined });
   return result;
 }
 

@@ -1,4 +1,5 @@
 // The steps of a password rotation. Each step first checks what is left to do, so every step can safely be repeated.
+
 import { rfc3339 } from '../../../base/time.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { ENGINES } from '../../accounts/engines.ts';
@@ -7,6 +8,7 @@ import { ACCEPTS, acceptsNew, parseReport } from '../../accounts/reports.ts';
 import { holdersOf, keyText, readSources, valuesIn } from '../../accounts/sources.ts';
 import { OperationError } from '../../base/context.ts';
 import type { Run } from '../change.ts';
+import { saveDetails } from '../change-record.ts';
 import { whyNotBack } from '../gate/judge.ts';
 import type { View } from '../gate/view.ts';
 import { waitUntil } from '../wait.ts';
@@ -163,7 +165,7 @@ export async function replacePassword(run: Run, rotation: Rotation): Promise<voi
 
 /** Waits until the members' containers have the new password, and the members are healthy with it. */
 export async function untilDelivered(run: Run, rotation: Rotation): Promise<void> {
-  await run.journal.save({ login: undefined });
+  await saveDetails(run, 'rotate', { login: undefined });
   const obstacle = async (): Promise<string | null> => {
     await expectInSecret(run, rotation, rotation.new);
     const servers = await serversOf(run, rotation);
@@ -209,6 +211,6 @@ export async function verify(run: Run, rotation: Rotation): Promise<void> {
   );
   await untilAll(run, rotation, ACCEPTS.new, ({ accepts }) => accepts === 'new');
   await expectInSecret(run, rotation, rotation.new);
-  await run.journal.save({ phase: 'committed' });
+  await run.journal.save({ replacement: { kind: 'password', phase: 'committed' } });
   await deleteRecord(run, rotation);
 }

@@ -2,9 +2,9 @@
 
 import { PassThrough, Readable } from 'node:stream';
 import { PERSISTENT_VOLUME_CLAIMS } from '../../../client/resources.ts';
-import type { KubeObject } from '../../../schema/object.ts';
 import { createMarkers, findMarkers } from '../../backup/proof/markers.ts';
 import { failedTo, OperationError } from '../../base/context.ts';
+import type { PersistentVolumeClaim } from '../../base/observed.ts';
 import { create } from '../../custody/created.ts';
 import { bindingOf, parkedClaim } from '../../custody/swap/bindings.ts';
 import { volumeOf } from '../../custody/swap/rebind.ts';
@@ -44,7 +44,7 @@ export async function fillVolumes(
   run: Run,
   source: Source,
   target: Omit<Loading, 'id' | 'paths'>,
-  claims: readonly KubeObject[],
+  claims: readonly PersistentVolumeClaim[],
 ): Promise<{ readonly incoming: Incoming; readonly position: string }> {
   const { context, options, journal } = run;
   const { seeder, leader, locations, link, own, survey } = source;

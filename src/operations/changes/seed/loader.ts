@@ -8,7 +8,7 @@ import { claimNames } from '../../base/facts/pod-facts.ts';
 import type { Member as Replica } from '../../base/facts/set-facts.ts';
 import type { StatefulSet } from '../../base/observed.ts';
 import { create, removeHelper } from '../../custody/created.ts';
-import { parkedName } from '../../custody/swap/volume-set.ts';
+import { parkedName } from '../../custody/volume-sets/set.ts';
 import type { DataProfile } from '../../members/index.ts';
 import { noteShell } from '../../members/lent-shell/with-shell.ts';
 import { nameOf } from '../../workload/objects.ts';

@@ -1,9 +1,9 @@
 // Rebuilds a replica that cannot copy the data by itself: fills new volumes from the leader, and then swaps them in.
 
 import { PODS } from '../../../client/resources.ts';
-import type { KubeObject } from '../../../schema/object.ts';
 import { failedTo } from '../../base/context.ts';
 import type { Member } from '../../base/facts/set-facts.ts';
+import type { PersistentVolumeClaim } from '../../base/observed.ts';
 import { reason } from '../../base/reason.ts';
 import { listed } from '../../base/text.ts';
 import { noted } from '../../base/warning.ts';
@@ -25,7 +25,7 @@ interface Seeding {
   readonly member: Member;
   readonly templates: readonly string[];
   /** The new claims, as they will be once the member uses them. */
-  readonly claims: readonly KubeObject[];
+  readonly claims: readonly PersistentVolumeClaim[];
   readonly judge: Judge;
   swapIn(run: Run, incoming: Incoming, judge: Judge): Promise<void>;
 }

@@ -13,7 +13,7 @@ import { lastingUid, ORIGINAL_UID_ANNOTATION } from '../../base/set-identity.ts'
 import { deleteUnchanged, tryDeleting } from '../../custody/effects.ts';
 import { underLock } from '../../custody/permits.ts';
 import { disownClaims } from '../../custody/swap/stop.ts';
-import { detached, nameOf, restoreManagers } from '../../workload/objects.ts';
+import { detached, nameOf, restoreManagers, typed } from '../../workload/objects.ts';
 import { type Permission, permissions } from '../../workload/permissions.ts';
 import { type Run, refuse } from '../change.ts';
 import { whyBusy } from '../gate/judge.ts';
@@ -108,8 +108,8 @@ export async function settleSet(run: Run): Promise<void> {
     options: { namespace, name },
     journal,
   } = run;
-  if (journal.state.replacing === undefined) return;
-  const { uid, before } = journal.state.replacing;
+  if (journal.state.recreation === undefined) return;
+  const { uid, before } = journal.state.recreation;
   await untilDeleted(run);
   if ((await liveSet(run)) === null) await context.client.create(setsOf(run), before).catch(ignoringExisting);
   const set = await context.client.get<KubeObject>(setsOf(run), name);
@@ -125,7 +125,7 @@ export async function settleSet(run: Run): Promise<void> {
   );
   await restoreManagers(context, namespace, before);
   await adopt(run, set, before);
-  await journal.save({ replacing: undefined });
+  await journal.save({ recreation: undefined });
 }
 
 /** Recreates the StatefulSet. `change` is applied to the live manifest, not to the version seen during planning. */
@@ -147,10 +147,10 @@ export async function replaceSet(run: Run, change: (manifest: KubeObject) => Kub
   const annotations = { ...live.metadata.annotations, [ORIGINAL_UID_ANNOTATION]: `${lastingUid(live)}/` };
   const before = detached({ ...live, metadata: { ...live.metadata, annotations } });
   const after = change(before);
-  await journal.save({ replacing: { uid, before } });
+  await journal.save({ recreation: { uid, before } });
   // In an orphaning deletion, the garbage collector normally removes the claims' owner references. But it can miss a
   // reference that was just added, and would then delete that claim. So remove the references before the deletion.
-  await disownClaims(context, namespace, live);
+  await disownClaims(context, namespace, typed(live));
   await waitUntil(run, `sts/${name} can be deleted`, async () => {
     const latest = await liveSet(run);
     if (latest?.metadata.uid !== uid || latest.metadata.deletionTimestamp) return null;

@@ -1,9 +1,11 @@
 // Returns a StatefulSet to the manifest that it had before a `recreate`.
+
 import type { KubeObject } from '../../../schema/object.ts';
 import { OperationError } from '../../base/context.ts';
 import { RECREATING_ANNOTATION } from '../../base/facts/operations.ts';
 import { nameOf } from '../../workload/objects.ts';
 import type { Run } from '../change.ts';
+import { detailsOf } from '../change-record.ts';
 import { merged } from './compare.ts';
 import { replaceSet } from './replace.ts';
 
@@ -49,4 +51,4 @@ export function formerManifest(before: KubeObject, { spec: { selector, template 
 
 /** No pod restarts by itself. */
 export const revertSpec = (run: Run): Promise<void> =>
-  replaceSet(run, (live) => withoutRollout(merged(live, run.journal.state.former!)));
+  replaceSet(run, (live) => withoutRollout(merged(live, detailsOf(run.journal.state, 'recreate')!.former!)));

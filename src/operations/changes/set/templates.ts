@@ -1,5 +1,6 @@
 import { deepEqual } from '../../../base/json.ts';
 import type { KubeObject } from '../../../schema/object.ts';
+import type { PersistentVolumeClaim } from '../../base/observed.ts';
 import { reason } from '../../base/reason.ts';
 import { listed } from '../../base/text.ts';
 import { noted } from '../../base/warning.ts';
@@ -20,7 +21,7 @@ export async function planTemplates(
 ): Promise<Work> {
   if (templates.length === 0) return NO_WORK;
   const change = (manifest: KubeObject): KubeObject => {
-    const volumeClaimTemplates = manifest.spec.volumeClaimTemplates.map((each: KubeObject) =>
+    const volumeClaimTemplates = manifest.spec.volumeClaimTemplates.map((each: PersistentVolumeClaim) =>
       templates.includes(nameOf(each)) ? withStorage(each, storage) : each,
     );
     const marked = storage.size === undefined ? manifest : rememberingSizes(manifest, templates);

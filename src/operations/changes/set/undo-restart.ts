@@ -19,6 +19,7 @@ import { reportOf, whyUnavailable } from '../../policy/snapshot.ts';
 import { typed } from '../../workload/objects.ts';
 import { templateNames } from '../../workload/volumes.ts';
 import type { Run } from '../change.ts';
+import { detailsOf } from '../change-record.ts';
 import { ANY_REFUSAL } from '../gate/evict.ts';
 import { startsFailover } from '../gate/failover.ts';
 import { podNamed } from '../gate/hold.ts';
@@ -53,7 +54,8 @@ const mountsSameFiles = (former: StatefulSet, present: StatefulSet): boolean =>
 /** Returns the error to report instead of `error`, or `error` if the restart is not undone. */
 export async function undoRestart(run: Run, error: Error): Promise<Error> {
   const { context, journal, options } = run;
-  const { former, disruption, standing } = journal.state;
+  const { disruption, standing } = journal.state;
+  const former = detailsOf(journal.state, 'recreate')?.former;
   const isOfData = error instanceof RestartUndone || error instanceof OtherData;
   if (former === undefined || isOfData || !(error instanceof OperationError)) return error;
   // The user has expected the outage.

@@ -23,6 +23,7 @@ import { permissions } from '../../workload/permissions.ts';
 import type { Member } from '../../workload/transfer/member.ts';
 import type { WorkloadKind } from '../../workload/workload.ts';
 import type { Run, Step, Work } from '../change.ts';
+import { backupIn, detailsOf, saveDetails } from '../change-record.ts';
 import type { View } from '../gate/view.ts';
 import { finalize } from './finalize.ts';
 import type { UpgradeOptions } from './options.ts';
@@ -60,7 +61,7 @@ async function finalizeCopy({ context, target }: Restore, image: string, series:
 }
 
 /** Plans a restore test of a backup, by default of the one that this change has taken. */
-export async function planTest(run: Run, options: Safeguards, address = run.journal.state.backup!): Promise<Plan> {
+export async function planTest(run: Run, options: Safeguards, address = backupIn(run.journal.state)!): Promise<Plan> {
   const context = { ...run.context, report: asDetail(run.context) };
   const { store, keyFile, moverImage, pendingTimeoutMs } = options;
   const saved = typeof store === 'object' ? { store, name: address.replace(/.*[/:\\]/, '') } : address;
@@ -130,7 +131,7 @@ export function backupStep(store: string | BackupStore, options: Safeguards, unc
       );
       for (const harm of harms)
         refuseUnlessAccepted(context, 'partial-backup', `${unchanged}, because of its backup: ${harm}`);
-      await journal.save({ backup: path });
+      await saveDetails({ journal }, detailsOf(journal.state, 'migrate') ? 'migrate' : 'upgrade', { backup: path });
     },
   };
 }

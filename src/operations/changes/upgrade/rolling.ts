@@ -18,6 +18,7 @@ import { lossByTemplate } from '../../policy/template-loss.ts';
 import { detached, restoreManagers, typed } from '../../workload/objects.ts';
 import { permissions } from '../../workload/permissions.ts';
 import { inSequence, NO_WORK, type Run, refuse, type Step, type Work } from '../change.ts';
+import { backupIn, detailsOf, saveDetails } from '../change-record.ts';
 import { planStops } from '../gate/evict.ts';
 import { downtimeOf, restartOrder } from '../gate/judge.ts';
 import { confirmRestarts, restart, untilHealthy, untilSteady } from '../gate/restart.ts';
@@ -40,12 +41,13 @@ export interface Target {
  * Restores the managedFields that the StatefulSet had before the upgrade patched it. Otherwise the user's next
  * server-side apply would conflict with our patch.
  */
-export async function settleManagers({ context, options, journal }: Run): Promise<void> {
-  const { managedFields } = journal.state;
+export async function settleManagers(run: Run): Promise<void> {
+  const { context, options, journal } = run;
+  const managedFields = detailsOf(journal.state, 'upgrade')?.managedFields;
   if (managedFields === undefined) return;
   const set = { apiVersion: 'apps/v1', kind: 'StatefulSet', metadata: { name: options.name, managedFields } };
   await restoreManagers(context, options.namespace, set).catch(nullIfMissing);
-  await journal.save({ managedFields: undefined });
+  await saveDetails(run, 'upgrade', { managedFields: undefined });
 }
 
 export const ON_DELETE = { type: 'OnDelete', rollingUpdate: null };
@@ -58,7 +60,7 @@ export const updateSet = (
   waitUntil(run, `sts/${run.options.name} is updated`, async () => {
     const { client } = run.context;
     const live = await client.get<KubeObject>(setsOf(run), run.options.name);
-    await run.journal.save({ managedFields: detached(live).metadata.managedFields });
+    await saveDetails(run, 'upgrade', { managedFields: detached(live).metadata.managedFields });
     const annotations = { [UPGRADE_ANNOTATION]: rollout && JSON.stringify(rollout) };
     const metadata = { resourceVersion: live.metadata.resourceVersion, annotations };
     await client.patch(setsOf(run), run.options.name, 'merge', { metadata, spec: specOf(live) });
@@ -217,7 +219,7 @@ export async function planRollout(
     description: `set the image to ${target.image}, with the update strategy OnDelete`,
     async run(within) {
       if (!isBegun) await stillFit(within, view);
-      await updateSet(within, { backup: within.journal.state.backup, ...rollout }, (live) => ({
+      await updateSet(within, { backup: backupIn(within.journal.state), ...rollout }, (live) => ({
         template: withImage(typed(live), present, target.image).spec.template,
         updateStrategy: ON_DELETE,
       }));

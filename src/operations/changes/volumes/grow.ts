@@ -2,10 +2,11 @@
 
 import { compareQuantity, quantityValue } from '../../../base/quantity.ts';
 import { PERSISTENT_VOLUME_CLAIMS } from '../../../client/resources.ts';
-import type { KubeObject } from '../../../schema/object.ts';
 import { OperationError } from '../../base/context.ts';
+import type { PersistentVolumeClaim } from '../../base/observed.ts';
 import { detail, listed } from '../../base/text.ts';
 import { noted } from '../../base/warning.ts';
+import { requestOf } from '../../custody/swap/bindings.ts';
 import { latestEvent } from '../../workload/latest-event.ts';
 import { nameOf } from '../../workload/objects.ts';
 import { permissions } from '../../workload/permissions.ts';
@@ -27,23 +28,22 @@ const ONLINE_MS = 3 * 60_000;
 /** A CSI driver's answer if it expands only unused volumes. The resizer then waits until no pod uses the claim. */
 const OFFLINE_ONLY = /code = FailedPrecondition\b/;
 
-export const requestOf = ({ spec }: KubeObject): string => spec.resources.requests.storage;
-export const capacityOf = (claim: KubeObject): string => claim.status?.capacity?.storage ?? requestOf(claim);
+export const capacityOf = (claim: PersistentVolumeClaim): string => claim.status?.capacity?.storage ?? requestOf(claim);
 
 /** How far a claim's expansion has got. `node` means that the volume has grown, but its file system has not. */
 function growthOf(
-  claim: KubeObject,
+  claim: PersistentVolumeClaim,
   size: string,
 ): { state: 'done' | 'controller' | 'node' | 'infeasible'; error?: string | undefined } {
   const { conditions = [], allocatedResourceStatuses, allocatedResources } = claim.status ?? {};
   const condition = (pattern: RegExp): { message?: string } | undefined =>
-    conditions.find(({ type }: { type: string }) => pattern.test(type));
+    conditions?.find(({ type }) => pattern.test(type));
   if (compareQuantity(capacityOf(claim), size) >= 0) return { state: 'done' };
   const error = condition(/ResizeError$/)?.message;
   // An Infeasible status may be left over from an earlier request for a larger size. It applies to this request only if
   // the size that failed is no larger than `size`.
   if (
-    /^Controller.*Infeasible$/.test(allocatedResourceStatuses?.storage) &&
+    /^Controller.*Infeasible$/.test(allocatedResourceStatuses?.storage ?? '') &&
     compareQuantity(allocatedResources?.storage ?? size, size) <= 0
   )
     return { state: 'infeasible', error };
@@ -51,10 +51,17 @@ function growthOf(
 }
 
 /** A node that can grow a file system only at its next mount says so in an event, and leaves the claim's status as it is. */
-function nodeFailureOf({ context, options: { namespace } }: Run, claim: KubeObject): Promise<string | undefined> {
-  const pending = claim.status.conditions.find(({ type }: { type: string }) => type === 'FileSystemResizePending');
+function nodeFailureOf(
+  { context, options: { namespace } }: Run,
+  claim: PersistentVolumeClaim,
+): Promise<string | undefined> {
+  const pending = claim.status.conditions?.find(({ type }) => type === 'FileSystemResizePending');
   const subject = { namespace, kind: 'PersistentVolumeClaim', name: nameOf(claim) };
-  return latestEvent(context, { ...subject, reason: 'VolumeResizeFailed', since: pending?.lastTransitionTime });
+  return latestEvent(context, {
+    ...subject,
+    reason: 'VolumeResizeFailed',
+    since: pending?.lastTransitionTime ?? undefined,
+  });
 }
 
 async function untilGrown(
@@ -107,7 +114,7 @@ async function untilGrown(
 export async function planGrowth(
   run: Run,
   { snapshot }: View,
-  claims: readonly KubeObject[],
+  claims: readonly PersistentVolumeClaim[],
   size: string,
 ): Promise<Work> {
   if (claims.length === 0) return NO_WORK;

@@ -1,11 +1,11 @@
 import { PODS } from '../../../client/resources.ts';
-import type { KubeObject } from '../../../schema/object.ts';
 import type { Member } from '../../base/facts/set-facts.ts';
+import type { PersistentVolumeClaim } from '../../base/observed.ts';
 import { requestedBytes, suggestJob } from '../../base/running-job.ts';
 import { listed } from '../../base/text.ts';
 import { noted } from '../../base/warning.ts';
 import { successorOf } from '../../custody/swap/bindings.ts';
-import { setsIn } from '../../custody/swap/volume-set.ts';
+import { setsIn } from '../../custody/volume-sets/store.ts';
 import { Movers } from '../../movers/mover.ts';
 import { whyUnsteady } from '../../policy/crash-loop.ts';
 import { nameOf } from '../../workload/objects.ts';
@@ -31,10 +31,11 @@ export interface Storage {
 }
 
 /** Returns a copy of a claim or claim template, changed to the given StorageClass or size. */
-export function withStorage(claim: KubeObject, { storageClass, size }: Storage): KubeObject {
-  const changed = structuredClone(claim);
+export function withStorage(claim: PersistentVolumeClaim, { storageClass, size }: Storage): PersistentVolumeClaim {
+  const { resources } = claim.spec;
+  const resized = { ...claim.spec, resources: { ...resources, requests: { ...resources.requests, storage: size! } } };
+  const changed = size === undefined ? claim : { ...claim, spec: resized };
   const { spec, metadata } = changed;
-  if (size !== undefined) spec.resources.requests.storage = size;
   if (storageClass === undefined || storageClass === spec.storageClassName) return changed;
   // Drop the fields that are specific to the former StorageClass.
   const { volumeAttributesClassName: _, selector: __, ...rest } = spec;
@@ -47,7 +48,7 @@ export function withStorage(claim: KubeObject, { storageClass, size }: Storage):
 }
 
 /** Builds the new claim that receives this claim's data. @throws OperationError if the data cannot be copied */
-function copyOf(claim: KubeObject, storage: Storage): KubeObject {
+function copyOf(claim: PersistentVolumeClaim, storage: Storage): PersistentVolumeClaim {
   if (claim.spec.volumeMode === 'Block') refuse(`claim ${nameOf(claim)} is a block device, and only files are copied`);
   if (claim.status?.phase !== 'Bound') refuse(`claim ${nameOf(claim)} has no volume to copy`);
   return withStorage(successorOf(claim), storage);
@@ -57,7 +58,7 @@ function copyOf(claim: KubeObject, storage: Storage): KubeObject {
 export async function moveOf(
   { context }: Run,
   member: string,
-  claims: readonly KubeObject[],
+  claims: readonly PersistentVolumeClaim[],
   storage: Storage,
   to: Relocation['to'] = {},
 ): Promise<Relocation> {
@@ -133,12 +134,13 @@ export async function planRechecks(
   members: readonly Member[],
   moving: readonly Relocation[],
 ): Promise<Work> {
-  const kept = (await setsIn(run.context, run.options.namespace)).filter(({ isRebuilt }) => !isRebuilt);
+  const sets = await setsIn(run.context, run.options.namespace);
+  const kept = sets.filter((each) => each.kind === 'member').filter(({ replacement }) => replacement === 'copy');
   const isInDoubt = (member: Member): boolean => {
     const latest = kept.findLast((each) => each.member === member.name);
     if (latest === undefined || moving.some((each) => each.member === member.name)) return false;
     const trouble = whyNotBack(member, snapshot) ?? whyUnsteady(member, snapshot.now);
-    return !latest.isOutdated || (trouble !== null && isRecent(latest, snapshot.now));
+    return latest.phase !== 'outdated' || (trouble !== null && isRecent(latest, snapshot.now));
   };
   return { steps: members.filter(isInDoubt).map(steadyCheck) };
 }

@@ -1,5 +1,5 @@
 import { PERSISTENT_VOLUME_CLAIMS } from '../../../client/resources.ts';
-import type { KubeObject } from '../../../schema/object.ts';
+import type { PersistentVolumeClaim } from '../../base/observed.ts';
 import { type Demand, demandOf, whyOverQuota } from '../../custody/quota.ts';
 import { parkedClaim } from '../../custody/swap/bindings.ts';
 import { whyNoNewVolumes } from '../../custody/swap/preflight.ts';
@@ -12,7 +12,7 @@ export async function checkQuota({ context, options: { namespace } }: Run, deman
 }
 
 /** @throws OperationError if these claims cannot get new volumes while the old volumes still exist */
-export async function checkNewClaims(run: Run, claims: readonly KubeObject[]): Promise<void> {
+export async function checkNewClaims(run: Run, claims: readonly PersistentVolumeClaim[]): Promise<void> {
   const {
     context,
     options: { namespace },

@@ -1,19 +1,22 @@
 // Moves a member to new volumes: copies the data while the member runs, stops the member, copies what has changed
 // since, and starts the member on the copies.
+
 import { quantityValue } from '../../../base/quantity.ts';
 import { NODES, PERSISTENT_VOLUME_CLAIMS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { OperationError } from '../../base/context.ts';
 import { claimNames } from '../../base/facts/pod-facts.ts';
+import type { PersistentVolumeClaim, StatefulSet } from '../../base/observed.ts';
 import { create } from '../../custody/created.ts';
 import { bindingOf, parkedClaim } from '../../custody/swap/bindings.ts';
 import { classOf } from '../../custody/swap/preflight.ts';
 import { volumeOf } from '../../custody/swap/rebind.ts';
 import { newSetId } from '../../custody/swap/swap.ts';
-import { parkedName, type VolumeSet } from '../../custody/swap/volume-set.ts';
+import type { VolumeSet } from '../../custody/volume-sets/set.ts';
+import { parkedName } from '../../custody/volume-sets/set.ts';
 import { type Mover, type MoverOptions, Movers } from '../../movers/mover.ts';
 import { VOLUMES } from '../../movers/mover-pod.ts';
-import { nameOf, typed } from '../../workload/objects.ts';
+import { nameOf } from '../../workload/objects.ts';
 import { whyCordoned } from '../../workload/pods/cordons.ts';
 import { affinitiesOf } from '../../workload/pods/nodes.ts';
 import type { Run } from '../change.ts';
@@ -41,7 +44,7 @@ export interface CopyOptions extends MoverOptions {
 export interface Relocation {
   readonly member: string;
   /** The new claims, as they will be once the member uses them. */
-  readonly claims: readonly KubeObject[];
+  readonly claims: readonly PersistentVolumeClaim[];
   readonly to: Destination;
   /** True if the old claims are read only once the member has stopped, because no mover could mount them before. */
   readonly isOffline: boolean;
@@ -92,7 +95,7 @@ interface Copies {
 
 export async function withCopies(
   run: Run,
-  set: KubeObject,
+  set: StatefulSet,
   relocation: Relocation,
   options: CopyOptions,
   use: (copies: Copies) => Promise<void>,
@@ -115,10 +118,10 @@ export async function withCopies(
     claimNames(pod).filter((name) => !names.includes(name)),
   );
   const watched = withStallLimit(run);
-  const readers = new Movers(watched, typed(set), { ...options, isUrgent: relocation.isOffline }, null);
+  const readers = new Movers(watched, set, { ...options, isUrgent: relocation.isOffline }, null);
   const writers = new Movers(
-    { ...watched, adaptPod: async (mover) => placedLike(mover, typed(set), member, node) },
-    typed(set),
+    { ...watched, adaptPod: async (mover) => placedLike(mover, set, member, node) },
+    set,
     options,
     null,
   );
@@ -188,7 +191,7 @@ export async function withCopies(
 
 export const relocate = (
   run: Run,
-  set: KubeObject,
+  set: StatefulSet,
   relocation: Relocation,
   options: CopyOptions,
   reason: string,

@@ -1,8 +1,9 @@
-import type { KubeObject } from '../../../schema/object.ts';
 import { OperationError } from '../../base/context.ts';
+import type { StatefulSet } from '../../base/observed.ts';
 import { observe } from '../../custody/custodian.ts';
 import { readLedger } from '../../custody/ledger.ts';
-import { commandFor, setName, type VolumeSet } from '../../custody/swap/volume-set.ts';
+import type { MemberSet } from '../../custody/volume-sets/set.ts';
+import { commandFor, setName } from '../../custody/volume-sets/set.ts';
 import { health } from '../../policy/reasons.ts';
 import type { Run } from '../change.ts';
 import type { Gate } from '../gate/evict.ts';
@@ -16,7 +17,7 @@ import { recordUnreadyPod } from './first-start.ts';
 import { type Incoming, swapMember } from './swap.ts';
 
 interface Exchange {
-  readonly set: KubeObject;
+  readonly set: StatefulSet;
   readonly member: string;
   readonly incoming: Incoming;
   /** Why the volumes are replaced. This text is recorded with the old volumes, which are kept. */
@@ -32,7 +33,7 @@ interface Exchange {
  * `answers` lists the DataPolicy refusals that this restart overrides. They protect the data on the new volumes. That
  * data is not at risk, because the new volumes are kept too.
  */
-export const gateBackTo = ({ isRebuilt = false }: VolumeSet): Gate => ({
+export const gateBackTo = ({ replacement }: MemberSet): Gate => ({
   judge: ({ name, pod }, snapshot) =>
     verdictFrom(pod === null ? health.PodMissing({ member: name }) : snapshot.claimsAtRisk?.[name]),
   answers: [
@@ -43,14 +44,14 @@ export const gateBackTo = ({ isRebuilt = false }: VolumeSet): Gate => ({
     'DivergedWrites',
     'MultipleLeaders',
   ],
-  staysBroken: isRebuilt,
+  staysBroken: replacement === 'rebuild',
 });
 
 /**
  * Puts a member back on its old volumes after its new pod could not be scheduled. This is safe to do automatically: the
  * pod never ran, so the new volumes have no writes that would be lost.
  */
-const returnUnscheduled = (run: Run, { set, member }: Exchange, kept: VolumeSet): Promise<void> =>
+const returnUnscheduled = (run: Run, { set, member }: Exchange, kept: MemberSet): Promise<void> =>
   restart(run, member, { ...gateBackTo(kept), staysBroken: !run.journal.state.disruption?.wasHealthy }, async () => {
     if ((await heldPod(run))?.spec.nodeName)
       throw new OperationError(`${member} got a node late, and stays on its new volumes`);
@@ -67,7 +68,7 @@ export async function restartOnVolumes(
   { beforeSwap, afterSwap }: Readonly<Partial<Record<'beforeSwap' | 'afterSwap', () => Promise<unknown>>>> = {},
 ): Promise<void> {
   const { set, member, incoming, reason, supersedes, gate } = exchange;
-  let kept: VolumeSet | undefined;
+  let kept: MemberSet | undefined;
   const { context, options } = run;
   const found = await observe(
     context,
@@ -80,13 +81,13 @@ export async function restartOnVolumes(
     await afterSwap?.();
   }).catch(async (error: Error) => {
     if (!kept?.bindings.some(({ volume }) => volume)) throw error;
-    if (error instanceof Unschedulable && (!kept.isRebuilt || run.journal.state.disruption?.wasHealthy)) {
+    if (error instanceof Unschedulable && (kept.replacement === 'copy' || run.journal.state.disruption?.wasHealthy)) {
       await returnUnscheduled(run, exchange, kept);
       throw new OperationError(
         `${error.message}\nIt is on its old volumes again. To see the unused ones: perdure volumes kept -n ${kept.namespace}`,
       );
     }
-    if (error instanceof SecondLeader && kept.isRebuilt) {
+    if (error instanceof SecondLeader && kept.replacement === 'rebuild') {
       await restartOnVolumes(run, {
         set,
         member,

@@ -3,9 +3,9 @@
 
 import { rfc3339Micro } from '../../../base/time.ts';
 import { PERSISTENT_VOLUME_CLAIMS } from '../../../client/resources.ts';
-import type { KubeObject } from '../../../schema/object.ts';
 import { OperationError } from '../../base/context.ts';
 import type { Member } from '../../base/facts/set-facts.ts';
+import type { PersistentVolumeClaim, StatefulSet } from '../../base/observed.ts';
 import { nullIfMissing } from '../../base/reads.ts';
 import { beforeCopying, type Observation, withReturning, withStates } from '../../custody/decide.ts';
 import { updateLedger } from '../../custody/ledger.ts';
@@ -15,18 +15,24 @@ import { restorePolicies, volumeOf } from '../../custody/swap/rebind.ts';
 import { runSwap, type Scope } from '../../custody/swap/run-swap.ts';
 import { holdersOf } from '../../custody/swap/stop.ts';
 import { newSetId } from '../../custody/swap/swap.ts';
-import { type Binding, forgetSet, setName, type VolumeSet, volumeNames } from '../../custody/swap/volume-set.ts';
+import type { Binding, MemberSet, VolumeSet } from '../../custody/volume-sets/set.ts';
+import { setName, volumeNames } from '../../custody/volume-sets/set.ts';
+import { forgetSet } from '../../custody/volume-sets/store.ts';
 import { detached, nameOf } from '../../workload/objects.ts';
 import { claimIn, podsIn } from '../../workload/pods/claims.ts';
 import { whyStopUnconfirmed } from '../../workload/pods/dead-nodes.ts';
 import { type Run, refuse } from '../change.ts';
+import type { MemberSwap } from '../change-record.ts';
 import { ANY_REFUSAL, evictMember, type Gate } from '../gate/evict.ts';
 import { heldPod, podNamed, untilStopped } from '../gate/hold.ts';
 
 export const KEEPS_VOLUMES = 'the old volumes are kept, and cost storage, until you release them';
 
 /** @throws OperationError if the claim is missing or being deleted */
-export async function claimInService({ context, options: { namespace } }: Run, name: string): Promise<KubeObject> {
+export async function claimInService(
+  { context, options: { namespace } }: Run,
+  name: string,
+): Promise<PersistentVolumeClaim> {
   const claim = await claimIn(context, namespace, name);
   if (claim !== null && !claim.metadata.deletionTimestamp) return claim;
   throw new OperationError(
@@ -63,11 +69,11 @@ interface Details {
  */
 export async function swapMember(
   run: Run,
-  workload: KubeObject,
+  workload: StatefulSet,
   member: string,
   { id, bindings, createdAt: keptAt, isSeeded }: Incoming,
   { reason, supersedes, found }: Details,
-): Promise<VolumeSet> {
+): Promise<MemberSet> {
   const { context, options, journal } = run;
   const names = bindings.map(({ claim }) => nameOf(claim));
   const displaced: Binding[] = [];
@@ -79,37 +85,42 @@ export async function swapMember(
   await checkClaims(run, member, names);
   await untilStopped(run, member);
   const common = {
+    kind: 'member',
+    phase: 'kept',
     namespace: options.namespace,
     createdAt: rfc3339Micro(context.clock.now()),
     member,
     reason,
     workload: detached(workload),
-    templates: [],
-    objects: [],
-  };
-  const outgoing = {
+  } as const;
+  const startsEmpty = bindings.every(({ volume }) => !volume);
+  const leaders = typeof found?.reading === 'object' ? found.reading.evidence.leaders : [];
+  const outgoing: MemberSet = {
     ...common,
     id: newSetId(context, 'old'),
     bindings: displaced,
-    isRebuilt: isSeeded ?? bindings.every(({ volume }) => !volume),
-    held:
-      typeof found?.reading === 'object'
-        ? found.reading.evidence.leaders.filter((each) => each.member === member)
-        : undefined,
+    replacement: isSeeded || startsEmpty ? 'rebuild' : 'copy',
+    held: leaders.filter((each) => each.member === member),
   };
-  if (outgoing.isRebuilt && !isSeeded && displaced.some(({ volume }) => volume?.reclaimPolicy === 'Retain'))
+  if (startsEmpty && !isSeeded && displaced.some(({ volume }) => volume?.reclaimPolicy === 'Retain'))
     context.warn(
       'next-step',
       `the old volumes of ${member} have the reclaim policy Retain. The new ones get that of their class, so set it on them if you need it`,
     );
-  const incoming = { ...common, id, bindings: inheritingRetain(bindings, displaced) };
+  const incoming: MemberSet = {
+    ...common,
+    id,
+    bindings: inheritingRetain(bindings, displaced),
+    replacement: 'copy',
+    held: [],
+  };
   await updateLedger(context, options, (ledger) => {
     const entering = keptAt === undefined ? ledger : withReturning(ledger, volumeNames(incoming));
     return supersedes
       ? beforeCopying(entering, exchangesOf({ outgoing, incoming }), found)
       : withStates(entering, volumeNames(outgoing), 'unique');
   });
-  await journal.save({ phase: 'prepared', swap: { outgoing, incoming } });
+  await journal.save({ replacement: { kind: 'member-swap', phase: 'prepared', swap: { outgoing, incoming } } });
   if (!(await settleSwap(run))) throw new OperationError(`${member} was restarted on its old volumes`);
   return outgoing;
 }
@@ -118,7 +129,7 @@ export async function swapMember(
  * Removes the pvc-protection finalizer from the deleted claims, which would otherwise remain until the stopped pod is
  * gone. We cannot let the pod go first, because the StatefulSet would recreate it before our replacement claims exist.
  */
-async function freeClaims(run: Run, { namespace, member, bindings }: VolumeSet): Promise<void> {
+async function freeClaims(run: Run, { namespace, member, bindings }: MemberSet): Promise<void> {
   const { context } = run;
   // Without our finalizer, a pod of the member's name may be running on the claims.
   if ((await heldPod(run)) === null) return;
@@ -137,12 +148,11 @@ async function freeClaims(run: Run, { namespace, member, bindings }: VolumeSet):
 const REPAIR: Gate = { judge: () => ({ kind: 'allowed' }), answers: ANY_REFUSAL };
 
 /** If another client has removed the finalizer, the member may since have run on its old volumes, or on empty ones. */
-function memberScope(run: Run): Scope {
-  const { outgoing } = run.journal.state.swap!;
-  const { member = '' } = outgoing;
+function memberScope(run: Run, { phase, swap: { outgoing } }: MemberSwap): Scope<MemberSet> {
+  const { member } = outgoing;
   let isAbsent = false;
   return {
-    isCopy: run.journal.state.phase !== 'undoing',
+    isCopy: phase !== 'undoing',
     pods: async () => (isAbsent || (await heldPod(run)) !== null ? 'stopped' : 'wanted'),
     async stop() {
       isAbsent = (await podNamed(run, member)) === null;
@@ -158,27 +168,29 @@ function memberScope(run: Run): Scope {
  */
 export async function settleSwap(run: Run): Promise<boolean> {
   const { context, options, journal } = run;
-  const { phase, swap, keptVolumes = [] } = journal.state;
-  if (swap === undefined) return false;
+  const { replacement, keptVolumes } = journal.state;
+  if (replacement?.kind !== 'member-swap') return false;
+  const { phase, swap } = replacement;
   const { incoming } = swap;
-  const { step, outgoing, strays } = await runSwap(context, swap, memberScope(run));
+  const { step, outgoing, strays } = await runSwap(context, swap, memberScope(run, replacement));
   if (step === 'rebind') {
     await forgetSet(context, incoming);
     const kept = [outgoing, ...strays].filter((each) => volumeNames(each).length > 0).map(setName);
     await journal.save({
-      phase: 'preparing',
-      swap: undefined,
+      replacement: undefined,
       keptVolumes: [...keptVolumes.filter((each) => each !== setName(incoming)), ...kept],
     });
     return phase !== 'undoing';
   }
   await updateLedger(context, options, (ledger) => withReturning(ledger, volumeNames(outgoing)));
   if (step === 'reverse') {
-    await journal.save({ phase: 'undoing', swap: { outgoing: incoming, incoming: outgoing } });
+    await journal.save({
+      replacement: { kind: 'member-swap', phase: 'undoing', swap: { outgoing: incoming, incoming: outgoing } },
+    });
     return settleSwap(run);
   }
   await restorePolicies(context, options.namespace, [...outgoing.bindings, ...parkedBindings(incoming)]);
   await forgetSet(context, outgoing);
-  await journal.save({ phase: 'preparing', swap: undefined });
+  await journal.save({ replacement: undefined });
   return false;
 }

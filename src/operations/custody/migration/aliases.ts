@@ -1,15 +1,18 @@
 // Clients go on using the former Services until their own manifests change. A migration therefore points those Services
 // at the new server, and keeps Helm and Argo CD from deleting them.
 
+import type { ServicePort } from '../../../api/generated/types/core.ts';
 import { SERVICES } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import type { Labels } from '../../../schema/selectors.ts';
 import type { Context } from '../../base/context.ts';
 import { selects } from '../../base/facts/selects.ts';
+import type { Service, StatefulSet } from '../../base/observed.ts';
 import { containerFor } from '../../members/select.ts';
 import { liveVersionOf, nameOf, typed } from '../../workload/objects.ts';
-import { type Migration, type Part, type Swap, setName, type VolumeSet } from '../swap/volume-set.ts';
-import { firstLabels, firstMemberLabel, keyOfObject } from './belongings.ts';
+import type { Migration, MigrationSet, Part, VolumeSet, WholeSet } from '../volume-sets/set.ts';
+import { setName } from '../volume-sets/set.ts';
+import { firstLabels, firstMemberLabel, isService, keyOfObject } from './belongings.ts';
 import { KEEP_POLICY, keepThroughUninstall } from './helm-release.ts';
 
 /** Marks such a Service if it came with the former workload's chart. Its value is the name of the kept volumes. */
@@ -30,15 +33,10 @@ export interface Backend {
   readonly isAlone: boolean;
 }
 
-interface ServicePort {
-  readonly port: number;
-  readonly targetPort?: number | string;
-}
-
-const portOf = (workload: KubeObject) => containerFor(typed(workload), undefined)?.ports?.[0];
+const portOf = (workload: StatefulSet) => containerFor(workload, undefined)?.ports?.[0];
 
 function backendOf({ workload }: Part, isPrimary: boolean): Backend {
-  const labels = workload.spec.selector.matchLabels ?? workload.spec.template.metadata.labels;
+  const labels = workload.spec.selector?.matchLabels ?? workload.spec.template.metadata?.labels;
   return {
     selector: { ...labels, ...(isPrimary && firstMemberLabel(typed(workload))) },
     port: portOf(workload)?.containerPort,
@@ -50,9 +48,9 @@ function backendOf({ workload }: Part, isPrimary: boolean): Backend {
  * The spec with which a former Service reaches the new database. Undefined if it needs no change, or if it does not lead
  * to the database, like that of a metrics exporter.
  */
-export function aliasSpec({ spec }: KubeObject, { own, replaces }: Migration, external?: Backend): object | undefined {
+export function aliasSpec({ spec }: Service, { own, replaces }: Migration, external?: Backend): object | undefined {
   const reaches = ({ workload }: Part): boolean =>
-    selects({ matchLabels: spec.selector }, firstLabels(typed(workload)));
+    selects({ matchLabels: spec.selector! }, firstLabels(typed(workload)));
   const from = replaces.find(reaches) ?? replaces[0];
   if (from === undefined || Object.keys(spec.selector ?? {}).length === 0) return undefined;
   const readers = from === replaces[0] ? undefined : own[1];
@@ -76,18 +74,19 @@ const chartOf = ({ metadata }: KubeObject): string | undefined => metadata.label
 /** Points the Services that only the outgoing side has at the incoming side. */
 export async function redirectServices(
   context: Context,
-  { incoming, outgoing }: Swap,
+  incoming: MigrationSet,
+  outgoing: WholeSet,
   external?: Backend,
 ): Promise<void> {
   const services = { ...SERVICES, namespace: incoming.namespace };
-  const former = outgoing.objects.filter(
-    (each) => each.kind === 'Service' && !incoming.objects.map(keyOfObject).includes(keyOfObject(each)),
-  );
+  const former = outgoing.objects
+    .filter(isService)
+    .filter((each) => !incoming.objects.map(keyOfObject).includes(keyOfObject(each)));
   for (const recorded of former) {
-    const spec = aliasSpec(recorded, incoming.migration!, external);
+    const spec = aliasSpec(recorded, incoming.migration, external);
     const live = await liveVersionOf(context, incoming.namespace, recorded);
     // After an undo, the new side's Services may never have existed.
-    if (spec === undefined || (live === null && outgoing.isUnused)) continue;
+    if (spec === undefined || (live === null && outgoing.phase === 'staged')) continue;
     const isOfChart = chartOf(recorded) !== undefined && chartOf(recorded) === chartOf(outgoing.workload);
     const { metadata } = live ?? recorded;
     const annotations = {

@@ -18,10 +18,8 @@ it('keeps a former Service from being pruned by Argo CD, and from keeping its ap
   const client = { get: async () => service, update: async (_, object) => written.push(object.metadata.annotations) };
   await redirectServices(
     { client, warn() {} },
-    {
-      incoming: { namespace: 'shop', objects: [], migration },
-      outgoing: { objects: [service], workload: workloadOf('old') },
-    },
+    { namespace: 'shop', objects: [], migration },
+    { objects: [service], workload: workloadOf('old') },
   );
   expect(written).toMatchObject([
     {

@@ -16,19 +16,36 @@ import {
 import type { KubeObject, ResourceId } from '../../../schema/object.ts';
 import type { Labels } from '../../../schema/selectors.ts';
 import type { Context } from '../../base/context.ts';
+import type { Service } from '../../base/observed.ts';
 import { nullIfMissing, unlessForbidden } from '../../base/reads.ts';
 import { nameOf, typed } from '../../workload/objects.ts';
 import { podsIn } from '../../workload/pods/claims.ts';
 import { selectorOf } from '../../workload/pods/labels.ts';
 import { isServiceOf, namesNeeded } from '../../workload/references.ts';
 import { firstMember, isDeployment, podsOf } from '../../workload/workload.ts';
-import type { Part } from '../swap/volume-set.ts';
+import type { Part } from '../volume-sets/set.ts';
 
 export const keyOfObject = (object: KubeObject): string => `${object.kind}/${nameOf(object)}`;
+
+export const isService = (object: KubeObject): object is Service => object.kind === 'Service';
+
+interface Reference {
+  readonly kind: string;
+  readonly name: string;
+}
+
+interface RoleBinding extends KubeObject {
+  readonly subjects?: readonly Reference[];
+  readonly roleRef: Reference;
+}
+
+const isRoleBinding = (object: KubeObject): object is RoleBinding => object.kind === 'RoleBinding';
 
 function belongsTo(set: StatefulSet, pods: readonly Pod[], object: KubeObject): boolean {
   const { metadata, spec } = set.spec.template;
   const account = spec.serviceAccountName === 'default' ? undefined : spec.serviceAccountName;
+  if (isRoleBinding(object))
+    return object.subjects?.some(({ kind, name }) => kind === 'ServiceAccount' && name === account) === true;
   switch (object.kind) {
     case 'ConfigMap':
       return namesNeeded(set).configMaps.has(nameOf(object));
@@ -36,10 +53,6 @@ function belongsTo(set: StatefulSet, pods: readonly Pod[], object: KubeObject): 
       return namesNeeded(set).secrets.has(nameOf(object));
     case 'ServiceAccount':
       return nameOf(object) === account;
-    case 'RoleBinding':
-      return (
-        object.subjects?.some(({ kind, name }: KubeObject) => kind === 'ServiceAccount' && name === account) === true
-      );
     case 'Service':
       return isServiceOf(set, [{ metadata: { labels: firstLabels(set) } } as Pod, ...podsOf(set, pods)], object);
     case 'NetworkPolicy':
@@ -65,7 +78,9 @@ export function belongingsAmong(
   pods: readonly Pod[] = [],
 ): readonly KubeObject[] {
   const own = objects.filter((each) => parts.some(({ workload }) => belongsTo(typed(workload), pods, each)));
-  const roles = own.flatMap(({ roleRef }) => (roleRef?.kind === 'Role' ? `Role/${roleRef.name}` : []));
+  const roles = own
+    .filter(isRoleBinding)
+    .flatMap(({ roleRef }) => (roleRef.kind === 'Role' ? `Role/${roleRef.name}` : []));
   return [...objects.filter((each) => roles.includes(keyOfObject(each))), ...own];
 }
 
@@ -94,11 +109,11 @@ export async function liveBelongings(
 
 /** A Service without its cluster IP, which another may have taken by the time that it is put back. */
 export function withoutAddress(object: KubeObject): KubeObject {
-  if (object.kind !== 'Service' || object.spec.clusterIP === 'None') return object;
+  if (!isService(object) || object.spec.clusterIP === 'None') return object;
   const { clusterIP: _, clusterIPs: __, ...spec } = object.spec;
   return { ...object, spec };
 }
 
 /** A Service cannot gain or lose its cluster IP by an update, so it has to be created again. */
 export const needsNewAddress = (live: KubeObject, wanted: KubeObject): boolean =>
-  live.kind === 'Service' && (live.spec.clusterIP === 'None') !== (wanted.spec.clusterIP === 'None');
+  isService(live) && isService(wanted) && (live.spec.clusterIP === 'None') !== (wanted.spec.clusterIP === 'None');

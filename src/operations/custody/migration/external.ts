@@ -3,9 +3,9 @@
 import type { Container, Pod } from '../../../api/generated/types/core.ts';
 import { isTerminating } from '../../../api/shared/pod-state.ts';
 import { SERVICES } from '../../../client/resources.ts';
-import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, OperationError } from '../../base/context.ts';
 import { selects } from '../../base/facts/selects.ts';
+import type { Service } from '../../base/observed.ts';
 import { nullIfMissing } from '../../base/reads.ts';
 import { listed } from '../../base/text.ts';
 import { migrationOf } from '../../databases/day-two.ts';
@@ -13,7 +13,7 @@ import type { DumpDriver } from '../../databases/migration-driver.ts';
 import { nameOf } from '../../workload/objects.ts';
 import { podsIn } from '../../workload/pods/claims.ts';
 import { containerAt, type Member } from '../../workload/transfer/member.ts';
-import type { Migration } from '../swap/volume-set.ts';
+import type { Migration } from '../volume-sets/set.ts';
 import type { Backend } from './aliases.ts';
 
 export interface ExternalServer {
@@ -33,7 +33,7 @@ export async function externalServer(
   const driver = migrationOf(profile)?.dump;
   if (driver === undefined)
     throw new OperationError(`a database with the profile ${profile} cannot be loaded into a running server`);
-  const service = await context.client.get<KubeObject>({ ...SERVICES, namespace }, name).catch(nullIfMissing);
+  const service = await context.client.get<Service>({ ...SERVICES, namespace }, name).catch(nullIfMissing);
   if (service === null) throw new OperationError(`namespace ${namespace} has no Service ${name}`);
   const { selector = {}, ports = [] } = service.spec;
   if (Object.keys(selector).length === 0) throw new OperationError(`Service ${name} has no selector`);

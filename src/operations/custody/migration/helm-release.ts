@@ -5,6 +5,7 @@ import { parseDocument } from 'yaml';
 import { CONFIG_MAPS, SECRETS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import type { Context } from '../../base/context.ts';
+import type { Secret } from '../../base/observed.ts';
 import { deniedAmong, permissions } from '../../workload/permissions.ts';
 
 const RELEASE_ANNOTATION = 'meta.helm.sh/release-name';
@@ -53,9 +54,11 @@ export async function keepThroughUninstall({ client }: Context, at: string, serv
   const storage = storageOf(at, service);
   if (storage === undefined) return;
   const secrets = { ...SECRETS, namespace: storage.namespace };
-  const { items } = await client.list<KubeObject>(secrets, storage.query);
+  const { items } = await client.list<Secret>(secrets, storage.query);
   for (const secret of items) {
-    const record = JSON.parse(gunzipSync(Buffer.from(atob(secret.data.release), 'base64')).toString());
+    const record: { readonly manifest: string } = JSON.parse(
+      gunzipSync(Buffer.from(atob(secret.data?.release ?? ''), 'base64')).toString(),
+    );
     const manifest = withKeptService(record.manifest, service.metadata.name ?? '');
     const encoded = btoa(gzipSync(JSON.stringify({ ...record, manifest })).toString('base64'));
     if (manifest !== record.manifest)

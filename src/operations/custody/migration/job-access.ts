@@ -6,25 +6,38 @@ import type { KubeObject } from '../../../schema/object.ts';
 import { type BackupSchedule, backupAccountOf } from '../../base/backup-schedule.ts';
 import type { Context } from '../../base/context.ts';
 import { nullIfMissing } from '../../base/reads.ts';
-import { jobRules, memberNames, type Rule, widened } from '../../workload/job-rules.ts';
-import { typed } from '../../workload/objects.ts';
+import {
+  hasSeveralClaims,
+  isForMovers,
+  jobRules,
+  memberNames,
+  type Rule,
+  scheduleRules,
+  widened,
+} from '../../workload/job-rules.ts';
 import { namesNeeded } from '../../workload/references.ts';
 import { isDeployment } from '../../workload/workload.ts';
-import type { Part } from '../swap/volume-set.ts';
+import type { Part } from '../volume-sets/set.ts';
+
+interface Role extends KubeObject {
+  readonly rules?: readonly Rule[];
+}
 
 const READ_SECRETS: Rule = { apiGroups: [''], resources: ['secrets'], verbs: ['get'] };
 
 /** The Jobs' Role as the new workloads need it, or undefined if it covers them already. */
-function roleFor(role: KubeObject, parts: readonly Part[]): KubeObject | undefined {
-  const sets = parts.map(({ workload }) => typed(workload));
-  const intoPods = ((role.rules ?? []) as readonly Rule[])
+function roleFor(role: Role, parts: readonly Part[]): KubeObject | undefined {
+  const sets = parts.map(({ workload }) => workload);
+  const intoPods = (role.rules ?? [])
     .filter(({ resources = [] }) => resources.length > 0 && resources.every((each) => each.startsWith('pods/')))
     .map(({ resourceNames: _, ...rule }) => rule);
   const distinct = new Map(intoPods.map((rule) => [JSON.stringify(rule), rule]));
-  const rules = jobRules([READ_SECRETS, ...distinct.values()], {
+  const movers = sets.some(hasSeveralClaims);
+  const forMovers = movers ? scheduleRules().filter(isForMovers) : [];
+  const rules = jobRules([READ_SECRETS, ...distinct.values(), ...forMovers], {
     secrets: [...namesNeeded(sets[0]!).secrets].sort(),
     pods: sets.some(isDeployment) ? undefined : sets.flatMap(memberNames),
-    movers: false,
+    movers,
   });
   return widened(role, { ...role, rules });
 }
@@ -38,7 +51,7 @@ export async function extendJobRole(
 ): Promise<void> {
   if (parts.length === 0 || !serviceAccountName.startsWith(backupAccountOf(''))) return;
   const roles = { ...ROLES, namespace };
-  const live = await client.get<KubeObject>(roles, serviceAccountName).catch(nullIfMissing);
+  const live = await client.get<Role>(roles, serviceAccountName).catch(nullIfMissing);
   const wanted = live && roleFor(live, parts);
   if (wanted) await client.update(roles, wanted, undefined, { dryRun });
 }

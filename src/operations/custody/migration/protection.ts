@@ -2,11 +2,11 @@
 
 import { deepEqual } from '../../../base/json.ts';
 import { POD_DISRUPTION_BUDGETS } from '../../../client/resources.ts';
-import type { KubeObject } from '../../../schema/object.ts';
 import { BACKUP_SCHEDULES, type BackupSchedule } from '../../base/backup-schedule.ts';
 import type { Context } from '../../base/context.ts';
-import { DATA_POLICIES, setsOf } from '../../base/data-policy.ts';
+import { DATA_POLICIES, setsOf, writtenSpecOf } from '../../base/data-policy.ts';
 import { selects } from '../../base/facts/selects.ts';
+import type { PodDisruptionBudget, StatefulSet } from '../../base/observed.ts';
 import { isMarked } from '../../base/protect-mark.ts';
 import { nullIfMissing } from '../../base/reads.ts';
 import { readPolicyOf } from '../../policy/reader.ts';
@@ -14,8 +14,9 @@ import { nameOf } from '../../workload/objects.ts';
 import { isRejection } from '../../workload/pods/admit.ts';
 import { backsUp, isOfWorkload } from '../../workload/schedules.ts';
 import { isDeployment } from '../../workload/workload.ts';
-import type { Migration, Part } from '../swap/volume-set.ts';
+import type { Migration, Part } from '../volume-sets/set.ts';
 import { extendJobRole } from './job-access.ts';
+import { grantLogin } from './login-access.ts';
 
 /** Marks a schedule that is suspended because an external server has its database. */
 const SUSPENDED_ANNOTATION = 'perdure.dev/suspended-by-migration';
@@ -28,14 +29,15 @@ async function movePolicy(
   namespace: string,
   { own, replaces, connection }: Migration,
 ): Promise<void> {
-  const [[from], to] = [setNamesIn(replaces), setNamesIn(own)];
+  const [from] = setNamesIn(replaces);
+  const to = setNamesIn(own);
   const policy = from === undefined || to.length === 0 ? null : await readPolicyOf(client, namespace, from);
   if (policy === null) return;
-  const { sets: _, connection: __, ...rest } = policy.spec ?? {};
+  const { sets: _, connection: __, ...rest } = writtenSpecOf(policy);
   // A policy updates its StatefulSets in this order, so the primary comes last.
   const sets = setsOf(policy).length > 1 ? to.toReversed() : to.slice(0, 1);
   const spec = { ...rest, ...(sets.join() !== nameOf(policy) && { sets }), ...(connection && { connection }) };
-  if (!deepEqual(spec, policy.spec))
+  if (!deepEqual(spec, writtenSpecOf(policy)))
     await client.patch({ ...DATA_POLICIES, namespace }, nameOf(policy), 'json', [
       { op: 'add', path: '/spec', value: spec },
     ]);
@@ -47,9 +49,9 @@ async function moveBudget({ client }: Context, namespace: string, { own, replace
   const to = own[0]?.workload;
   if (from === undefined || to === undefined) return;
   const budgets = { ...POD_DISRUPTION_BUDGETS, namespace };
-  const { items } = await client.list<KubeObject>(budgets);
-  const covering = ({ spec }: KubeObject): readonly KubeObject[] =>
-    items.filter((each) => selects(each.spec.selector, spec.template.metadata.labels));
+  const { items } = await client.list<PodDisruptionBudget>(budgets);
+  const covering = ({ spec }: StatefulSet): readonly PodDisruptionBudget[] =>
+    items.filter((each) => selects(each.spec.selector, spec.template.metadata?.labels));
   const budget = covering(from).find(isMarked);
   if (budget !== undefined && covering(to).length === 0)
     await client.patch(budgets, nameOf(budget), 'json', [
@@ -59,7 +61,7 @@ async function moveBudget({ client }: Context, namespace: string, { own, replace
 
 type Sides = Pick<Migration, 'own' | 'replaces'>;
 
-async function formerSchedules(
+export async function formerSchedules(
   { client }: Context,
   namespace: string,
   { own, replaces }: Sides,
@@ -96,6 +98,7 @@ async function moveSchedules(context: Context, namespace: string, migration: Mig
 export async function moveProtection(context: Context, namespace: string, migration: Migration): Promise<void> {
   for (const [kind, move] of Object.entries({
     DataPolicy: movePolicy,
+    'Role of the operator': grantLogin,
     PodDisruptionBudget: moveBudget,
     'Role of backup Jobs': extendJobRoles,
     BackupSchedule: moveSchedules,

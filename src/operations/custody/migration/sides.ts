@@ -4,6 +4,7 @@ import { deepEqual } from '../../../base/json.ts';
 import { SERVICES } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, OperationError } from '../../base/context.ts';
+import type { StatefulSet } from '../../base/observed.ts';
 import { nullIfMissing, unlessForbidden } from '../../base/reads.ts';
 import { configuredIn } from '../../databases/directories.ts';
 import { imageName } from '../../databases/image-name.ts';
@@ -14,16 +15,9 @@ import { volumesOf } from '../../workload/volumes.ts';
 import { firstMember, referenceTo } from '../../workload/workload.ts';
 import { claimsIn } from '../swap/rebind.ts';
 import { holdersOf } from '../swap/stop.ts';
-import {
-  type Binding,
-  commandFor,
-  replacedIn,
-  setsIn,
-  unfinishedSwap,
-  updateSet,
-  VOLUME_SET_LABEL,
-  type VolumeSet,
-} from '../swap/volume-set.ts';
+import type { Binding, MigrationSet, VolumeSet } from '../volume-sets/set.ts';
+import { commandFor, migrationIn, replacedIn, unfinishedSwap, VOLUME_SET_LABEL } from '../volume-sets/set.ts';
+import { setsIn, updateSet } from '../volume-sets/store.ts';
 
 function layoutOf(workload: KubeObject): unknown {
   const set = typed(workload);
@@ -39,15 +33,20 @@ function layoutOf(workload: KubeObject): unknown {
 /** Whether two manifests describe one workload, with its data in the same place. */
 export const hasSameLayout = (one: KubeObject, other: KubeObject): boolean => deepEqual(layoutOf(one), layoutOf(other));
 
+const migrationsAmong = (sets: readonly VolumeSet[]): readonly MigrationSet[] =>
+  sets.filter((each) => each.kind === 'migration');
+
 /** The kept volumes of the latest migration that involved a workload of this name. */
-export const latestMigration = (sets: readonly VolumeSet[], name: string): VolumeSet | undefined =>
-  sets.findLast(
-    (each) => each.migration && !each.isUnused && [each.workload, replacedIn(each)].map(nameOf).includes(name),
+export const latestMigration = (sets: readonly VolumeSet[], name: string): MigrationSet | undefined =>
+  migrationsAmong(sets).findLast(
+    (each) => each.phase !== 'staged' && [each.workload, replacedIn(each)].map(nameOf).includes(name),
   );
 
 /** Where the database went when these volumes left service. */
-export const successorText = (kept: VolumeSet): string =>
-  kept.migration?.external ? `svc/${kept.migration.external.service}` : referenceTo(typed(replacedIn(kept)));
+export function successorText(kept: VolumeSet): string {
+  const external = migrationIn(kept)?.external;
+  return external ? `svc/${external.service}` : referenceTo(replacedIn(kept));
+}
 
 /**
  * `returning` is the volume set that the workload would get.
@@ -57,12 +56,12 @@ export function checkNotMigrated(sets: readonly VolumeSet[], workload: KubeObjec
   const kept = latestMigration(sets, nameOf(workload));
   if (kept === undefined) return;
   const unfinished = unfinishedSwap(sets, nameOf(workload));
-  if (returning !== undefined && [kept, unfinished?.incoming].includes(returning)) return;
-  if (unfinished?.incoming.migration !== undefined)
+  if (returning !== undefined && (returning === kept || returning === unfinished?.incoming)) return;
+  if (unfinished?.incoming.kind === 'migration')
     throw new OperationError(
       `nothing was changed: a migration of ${referenceTo(typed(workload))} is unfinished. See: perdure why -n ${kept.namespace}`,
     );
-  const isOfSuccessor = kept.migration?.external === undefined && hasSameLayout(replacedIn(kept), workload);
+  const isOfSuccessor = kept.migration.external === undefined && hasSameLayout(replacedIn(kept), workload);
   if (hasSameLayout(kept.workload, workload) && !isOfSuccessor)
     throw new OperationError(
       `nothing was changed: this data is from before the database was migrated to ${successorText(kept)}. Undo the migration first: ${commandFor('use', kept)}`,
@@ -110,10 +109,11 @@ export async function updateOrigins(
 
 /** The Service of the external server that has this workload's database. */
 async function externalHeirOf(context: Context, namespace: string, reference: string): Promise<string | undefined> {
-  const kept = (await setsIn(context, namespace).catch(unlessForbidden))?.find(
-    (each) => each.migration?.external && each.migration.own.length > 0 && originsIn(each).includes(reference),
+  const sets = (await setsIn(context, namespace).catch(unlessForbidden)) ?? [];
+  const kept = migrationsAmong(sets).find(
+    (each) => each.migration.external && each.migration.own.length > 0 && originsIn(each).includes(reference),
   );
-  if (kept !== undefined) return kept.migration!.external!.service;
+  if (kept !== undefined) return kept.migration.external!.service;
   const services = await context.client.list<KubeObject>({ ...SERVICES, namespace }).catch(unlessForbidden);
   return services?.items.find((each) => originsOf(each).includes(reference))?.metadata.name;
 }
@@ -132,8 +132,8 @@ export async function checkNoSuccessor(context: Context, namespace: string, work
     volumesOf(set, firstMember(set)).some((each) => each.persistentVolumeClaim?.claimName === nameOf(claim));
   const live = await liveVersionOf(context, namespace, workload);
   const isInService = live !== null && hasSameLayout(live, workload);
-  const isUnused = hasClaim && holdersOf([nameOf(claim)], await podsIn(context, namespace)).length === 0;
-  if (!isInService && !isUnused)
+  const isClaimFree = hasClaim && holdersOf([nameOf(claim)], await podsIn(context, namespace)).length === 0;
+  if (!isInService && !isClaimFree)
     throw new OperationError(
       `nothing was changed: this data is from before ${reference} was migrated to ${claim ? `claim ${nameOf(claim)}` : `svc/${service}`}, and would start a second database. To read it, restore a backup into another namespace`,
     );
@@ -143,14 +143,14 @@ export async function checkNoSuccessor(context: Context, namespace: string, work
  * Before a set is released, the older sets that would replace its workloads get its successor to replace instead. An
  * external server takes over the record of where its data came from.
  */
-export async function passOnSuccessor(context: Context, released: VolumeSet): Promise<void> {
+export async function passOnSuccessor(context: Context, released: MigrationSet): Promise<void> {
   const { namespace } = released;
-  const { replaces, external } = released.migration!;
+  const { replaces, external } = released.migration;
   if (external !== undefined)
     await updateOrigins(context, namespace, external.service, (origins) => [...origins, ...originsIn(released)]);
-  for (const set of await setsIn(context, namespace)) {
+  for (const set of migrationsAmong(await setsIn(context, namespace))) {
     const { migration, createdAt } = set;
-    if (migration?.replaces[0] && createdAt < released.createdAt && hasSameLayout(replacedIn(set), released.workload))
+    if (migration.replaces[0] && createdAt < released.createdAt && hasSameLayout(replacedIn(set), released.workload))
       await updateSet(context, set, { migration: { ...migration, replaces, external } });
   }
 }
@@ -158,10 +158,10 @@ export async function passOnSuccessor(context: Context, released: VolumeSet): Pr
 /** The workloads that a migration to this set replaces, as far as they exist and have other names than its own. */
 export async function liveRivals(
   context: Context,
-  { namespace, migration }: VolumeSet,
-): Promise<readonly KubeObject[]> {
-  const own = migration?.own.map(({ workload }) => referenceTo(typed(workload))) ?? [];
-  const others = migration?.replaces.filter(({ workload }) => !own.includes(referenceTo(typed(workload)))) ?? [];
+  { namespace, migration }: MigrationSet,
+): Promise<readonly StatefulSet[]> {
+  const own = migration.own.map(({ workload }) => referenceTo(workload));
+  const others = migration.replaces.filter(({ workload }) => !own.includes(referenceTo(workload)));
   const live = await Promise.all(others.map(({ workload }) => liveVersionOf(context, namespace, workload)));
   return live.filter((each) => each !== null);
 }

@@ -6,42 +6,33 @@ import { controllerOf } from '../../../client/meta.ts';
 import { SERVICES } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, OperationError } from '../../base/context.ts';
+import { writtenSpecOf } from '../../base/data-policy.ts';
 import { selects } from '../../base/facts/selects.ts';
+import type { Secret, Service } from '../../base/observed.ts';
 import { unlessForbidden } from '../../base/reads.ts';
 import { RESTORE_ANNOTATION } from '../../base/set-identity.ts';
 import { readPolicyOf } from '../../policy/reader.ts';
-import { detached, liveVersionOf, nameOf, putObject, restoreManagers, typed } from '../../workload/objects.ts';
+import { detached, liveVersionOf, nameOf, putObject, restoreManagers } from '../../workload/objects.ts';
 import { placeOf } from '../custodian.ts';
 import { withStates } from '../decide.ts';
 import { deleteObject } from '../effects.ts';
 import { updateLedger } from '../ledger.ts';
 import { underLock } from '../permits.ts';
 import { flagFor } from '../risks.ts';
-import {
-  type Migration,
-  objectsOf,
-  type Part,
-  replacedIn,
-  type Swap,
-  setName,
-  setsIn,
-  type VolumeSet,
-  volumeNames,
-} from '../swap/volume-set.ts';
+import type { Outgoing } from '../swap/hooks.ts';
+import type { Migration, MigrationSet, Part, VolumeSet, WholeSet } from '../volume-sets/set.ts';
+import { replacedIn, setName, volumeNames } from '../volume-sets/set.ts';
+import { objectsOf, setsIn } from '../volume-sets/store.ts';
 import { aliasSpec, redirectServices } from './aliases.ts';
-import { firstLabels, keyOfObject, liveBelongings, needsNewAddress, withoutAddress } from './belongings.ts';
+import { firstLabels, isService, keyOfObject, liveBelongings, needsNewAddress, withoutAddress } from './belongings.ts';
 import { externalServer } from './external.ts';
 import { moveProtection } from './protection.ts';
 import { hasSameLayout, latestMigration, successorText, updateOrigins } from './sides.ts';
 
-/** The fields that the record of the volumes in service needs, before `incoming` replaces them. */
-export async function departureFor(
-  context: Context,
-  incoming: VolumeSet,
-  { bindings, objects }: Pick<VolumeSet, 'bindings' | 'objects'>,
-): Promise<Partial<VolumeSet>> {
+/** Completes the record of the volumes in service, before `incoming` replaces them. */
+export async function departingSet(context: Context, incoming: MigrationSet, fields: Outgoing): Promise<MigrationSet> {
   const { namespace, migration } = incoming;
-  if (migration === undefined) return {};
+  const { bindings, objects } = fields;
   const own = await Promise.all(
     migration.replaces.map(async (part) => ({
       ...part,
@@ -56,19 +47,24 @@ export async function departureFor(
       withStates(ledger, volumeNames({ bindings }), undefined),
     );
   return {
+    ...fields,
+    kind: 'migration',
     bindings: bindings.filter(({ volume }) => volume !== undefined),
     objects: [...new Map(all.map((each) => [keyOfObject(each), withoutAddress(each)])).values()],
     migration: {
       own: own.map((part) => ({ ...part, workload: detached(part.workload) })),
       replaces: migration.own,
       external: migration.external,
-      connection: policy?.spec?.connection,
+      connection: policy ? writtenSpecOf(policy).connection : undefined,
     },
   };
 }
 
+/** An object of any kind, with the fields of a Secret. */
+type Belonging = KubeObject & Pick<Secret, 'type' | 'data'>;
+
 /** Other pods may still read the keys that only the live version has. A controller keeps its own objects up to date. */
-async function putBelonging(context: Context, namespace: string, object: KubeObject): Promise<void> {
+async function putBelonging(context: Context, namespace: string, object: Belonging): Promise<void> {
   const live = await liveVersionOf(context, namespace, object);
   if (live !== null && (controllerOf(live) || live.type === 'kubernetes.io/tls')) return;
   if (live !== null && needsNewAddress(live, object))
@@ -76,12 +72,12 @@ async function putBelonging(context: Context, namespace: string, object: KubeObj
   await putObject(context, namespace, live?.data ? { ...object, data: { ...live.data, ...object.data } } : object);
 }
 
-export const leadsTo = ({ kind, spec }: KubeObject, parts: readonly Part[]): boolean =>
-  kind === 'Service' &&
-  parts.some(({ workload }) => selects({ matchLabels: spec.selector }, firstLabels(typed(workload))));
+export const leadsTo = ({ spec }: Service, parts: readonly Part[]): boolean =>
+  parts.some(({ workload }) => selects({ matchLabels: spec.selector! }, firstLabels(workload)));
 
 /** If this is a Service that leads to the replaced side instead of the own one, the spec that it needs. */
 export function correctedSpec(object: KubeObject, migration: Migration): object | undefined {
+  if (!isService(object)) return undefined;
   const { own, replaces } = migration;
   const isMisled = own.length > 0 && leadsTo(object, replaces) && !leadsTo(object, own);
   return isMisled ? aliasSpec(object, migration) : undefined;
@@ -90,7 +86,7 @@ export function correctedSpec(object: KubeObject, migration: Migration): object 
 /** @throws OperationError if the manifests from the other side of its latest migration keep clients from this workload */
 export async function checkSideServes(context: Context, namespace: string, workload: KubeObject): Promise<void> {
   const kept = latestMigration(await setsIn(context, namespace), nameOf(workload));
-  if (kept?.migration === undefined || kept.migration.external) return;
+  if (kept === undefined || kept.migration.external) return;
   const { own: replaces, replaces: own } = kept.migration;
   const other = await liveVersionOf(context, namespace, kept.workload);
   const isOfOtherSide =
@@ -109,9 +105,9 @@ export async function checkSideServes(context: Context, namespace: string, workl
  * Closes the external server that an outgoing set stands for, before any pod can start on the incoming volumes. The way
  * back matters most if that server has failed, so the user may accept that it stays open.
  */
-export async function closeExternal(context: Context, { namespace, migration, isUnused }: VolumeSet): Promise<void> {
-  const external = migration?.external;
-  if (external === undefined || migration?.own.length !== 0 || isUnused) return;
+export async function closeExternal(context: Context, { namespace, migration, phase }: MigrationSet): Promise<void> {
+  const { external, own } = migration;
+  if (external === undefined || own.length > 0 || phase === 'staged') return;
   const server = `the server behind svc/${external.service}`;
   await externalServer(context, namespace, external)
     .then(({ member, driver }) => member.run(driver.close))
@@ -136,10 +132,8 @@ const markedAsChecked = ({ metadata, ...workload }: KubeObject, { id }: VolumeSe
 });
 
 /** Starts the incoming side once it has its volumes, and leads clients to it. It is safe to call again. */
-export async function startSide(context: Context, swap: Swap): Promise<void> {
-  const { incoming } = swap;
-  const { namespace } = incoming;
-  const migration = incoming.migration!;
+export async function startSide(context: Context, incoming: MigrationSet, outgoing: WholeSet): Promise<void> {
+  const { namespace, migration } = incoming;
   const { own, external } = migration;
   const server = external && own.length === 0 ? await externalServer(context, namespace, external) : undefined;
   const isRunning = (await liveVersionOf(context, namespace, incoming.workload)) !== null;
@@ -150,7 +144,7 @@ export async function startSide(context: Context, swap: Swap): Promise<void> {
     const spec = correctedSpec(object, migration);
     if (!stays) await putBelonging(context, namespace, spec ? { ...object, spec } : object);
   }
-  await redirectServices(context, swap, server?.backend);
+  await redirectServices(context, incoming, outgoing, server?.backend);
   for (const { workload } of own) {
     const live = await liveVersionOf(context, namespace, workload);
     if (live === null) await putObject(context, namespace, markedAsChecked(workload, incoming));

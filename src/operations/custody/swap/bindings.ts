@@ -1,15 +1,15 @@
 // Which claim each volume is bound to, before and after a swap.
 
 import { compareQuantity } from '../../../base/quantity.ts';
-import type { KubeObject } from '../../../schema/object.ts';
-import type { StatefulSet } from '../../base/observed.ts';
+import type { PersistentVolume, PersistentVolumeClaim } from '../../base/observed.ts';
 import { FORMER_UIDS_ANNOTATION, RESTORE_ANNOTATION } from '../../base/set-identity.ts';
 import { isClaim } from '../../policy/succession/traits.ts';
 import { isClaimOf, uidsOf } from '../../workload/claims.ts';
-import { detached, nameOf, typed } from '../../workload/objects.ts';
+import { detached, nameOf } from '../../workload/objects.ts';
 import { PROVISIONER_ANNOTATION } from '../../workload/pods/exclusive.ts';
 import type { Exchange } from '../decide.ts';
-import { type Binding, type Part, parkedName, type Swap, VOLUME_SET_LABEL, type VolumeSet } from './volume-set.ts';
+import type { Binding, Part, Swap, VolumeSet } from '../volume-sets/set.ts';
+import { isWhole, ownParts, parkedName, replacedParts, VOLUME_SET_LABEL } from '../volume-sets/set.ts';
 
 /** Records a volume's original reclaim policy while a swap has set it to Retain. */
 export const POLICY_ANNOTATION = 'perdure.dev/reclaim-policy';
@@ -19,7 +19,7 @@ const OF_BINDING = /^(pv|volume)\.(beta\.)?kubernetes\.io\/(?!storage-class$)/;
 const OF_VOLUME = ['volume.kubernetes.io/selected-node', PROVISIONER_ANNOTATION];
 const OF_OWNER = /^(meta\.helm\.sh|argocd\.argoproj\.io|kubectl\.kubernetes\.io|config\.k8s\.io)\//;
 
-const annotationsOf = ({ metadata }: KubeObject, except: RegExp): Record<string, string> =>
+const annotationsOf = ({ metadata }: PersistentVolumeClaim, except: RegExp): Record<string, string> =>
   Object.fromEntries(
     Object.entries(metadata.annotations ?? {}).filter(([key]) => !except.test(key) && key !== RESTORE_ANNOTATION),
   );
@@ -32,13 +32,14 @@ export const isWorkloadOwner = ({ kind }: { readonly kind: string }): boolean =>
   ['StatefulSet', 'Deployment', 'Pod'].includes(kind);
 
 /** Builds a replacement for a claim. The replacement is not tied to any volume. */
-export function successorOf(claim: KubeObject): KubeObject {
-  const { metadata } = detached(claim);
+export function successorOf(claim: PersistentVolumeClaim): PersistentVolumeClaim {
+  const { metadata, ...manifest } = detached(claim);
   const { volumeName: _, ...spec } = claim.spec;
   const formerUids = uidsOf(claim).slice(-MAX_FORMER_UIDS).join();
   const annotations = { ...annotationsOf(claim, OF_BINDING), [FORMER_UIDS_ANNOTATION]: formerUids };
   const ownerReferences = (metadata.ownerReferences ?? []).filter((owner) => !isWorkloadOwner(owner));
   return {
+    ...manifest,
     apiVersion: 'v1',
     kind: 'PersistentVolumeClaim',
     metadata: { ...metadata, annotations, ownerReferences },
@@ -46,28 +47,38 @@ export function successorOf(claim: KubeObject): KubeObject {
   };
 }
 
-const withoutSource = ({ spec: { dataSource: _, dataSourceRef: __, ...spec }, ...claim }: KubeObject) =>
-  ({ ...claim, spec }) as KubeObject;
+function withoutSource(claim: PersistentVolumeClaim): PersistentVolumeClaim {
+  const { dataSource: _, dataSourceRef: __, ...spec } = claim.spec;
+  return { ...claim, spec };
+}
+
+/** The storage that a claim asks for. The API server rejects a claim without it. */
+export const requestOf = ({ spec }: PersistentVolumeClaim): string => spec.resources.requests!.storage!;
 
 /**
  * The claim as it is kept while out of service: renamed, and without the labels and annotations that would make a
  * deployment tool prune it.
  */
-export function parkedClaim(claim: KubeObject, id: string): KubeObject {
+export function parkedClaim(claim: PersistentVolumeClaim, id: string): PersistentVolumeClaim {
   const name = parkedName(nameOf(claim), id);
   const metadata = { name, labels: { [VOLUME_SET_LABEL]: id }, annotations: annotationsOf(claim, OF_OWNER) };
   return withoutSource({ ...claim, metadata });
 }
 
 /** @param holder the claim to which the volume is bound now */
-export function bindingOf(claim: KubeObject, volume: KubeObject | null, holder?: KubeObject): Binding {
+export function bindingOf(
+  claim: PersistentVolumeClaim,
+  volume: PersistentVolume | null,
+  holder?: PersistentVolumeClaim,
+): Binding {
   if (volume === null) return { claim: withoutSource(claim) };
   const { capacity, persistentVolumeReclaimPolicy } = volume.spec;
-  const reclaimPolicy = volume.metadata.annotations?.[POLICY_ANNOTATION] ?? persistentVolumeReclaimPolicy;
+  const reclaimPolicy = volume.metadata.annotations?.[POLICY_ANNOTATION] ?? persistentVolumeReclaimPolicy!;
   const { resources } = claim.spec;
   // Cap the request at the volume's capacity. An unfinished expansion leaves a larger request, which would keep the new
   // claim from binding the volume.
-  const [storage] = [resources.requests.storage, capacity.storage].sort(compareQuantity);
+  const size = capacity!.storage!;
+  const storage = compareQuantity(size, requestOf(claim)) < 0 ? size : requestOf(claim);
   const ofVolume = Object.entries(holder?.metadata.annotations ?? {}).filter(([key]) => OF_VOLUME.includes(key));
   const metadata = {
     ...claim.metadata,
@@ -92,34 +103,47 @@ export function inheritingRetain(incoming: readonly Binding[], outgoing: readonl
 }
 
 export const isClaimOfAny = (parts: readonly Part[], claim: string): boolean =>
-  parts.some(({ workload, volume }) => isClaim(volume, claim, typed(workload)));
+  parts.some(({ workload, volume }) => isClaim(volume, claim, workload));
 
 /** Whether a claim has to leave service when this volume set is put into service. */
-export const displaces = ({ bindings, templates, workload, migration }: VolumeSet, claim: string): boolean =>
-  isClaimOfAny(migration?.replaces ?? [], claim) ||
-  bindings.some((each) => nameOf(each.claim) === claim) ||
-  templates.some((template) => isClaimOf(workload as unknown as StatefulSet, template, claim));
+export function displaces(set: VolumeSet, claim: string): boolean {
+  const templates = isWhole(set) ? set.templates : [];
+  return (
+    isClaimOfAny(replacedParts(set), claim) ||
+    set.bindings.some((each) => nameOf(each.claim) === claim) ||
+    templates.some((template) => isClaimOf(set.workload, template, claim))
+  );
+}
+
+/** Whether a claim that was bound during a swap may leave service with the outgoing set. */
+function mayJoin(outgoing: VolumeSet, claim: string): boolean {
+  const own = ownParts(outgoing);
+  // A staged set is deleted without a proof.
+  return own === undefined || (outgoing.phase !== 'staged' && isClaimOfAny(own, claim));
+}
+
+const bindingsByClaim = ({ bindings }: VolumeSet): Map<string, Binding> =>
+  new Map(bindings.map((each) => [nameOf(each.claim), each]));
 
 /**
  * Adds the claims that have been bound since the swap was recorded to its outgoing bindings. `strays` are the claims
  * that were to be switched from one volume to another, but have a third.
  */
 export function sortNewcomers(
-  { outgoing, incoming }: Swap,
+  { outgoing, incoming }: Swap<VolumeSet>,
   inService: readonly Binding[],
 ): Readonly<Record<'outgoing' | 'strays', readonly Binding[]>> {
   const strays: Binding[] = [];
-  const byName = ({ bindings }: VolumeSet) => new Map(bindings.map((each) => [nameOf(each.claim), each]));
-  const [leaving, entering] = [byName(outgoing), byName(incoming)];
+  const leaving = bindingsByClaim(outgoing);
+  const entering = bindingsByClaim(incoming);
+  const changesWorkloads = ownParts(incoming) !== undefined;
   for (const found of inService) {
     const name = nameOf(found.claim);
-    const [old, next] = [leaving, entering].map((each) => each.get(name)?.volume?.name);
+    const old = leaving.get(name)?.volume?.name;
+    const next = entering.get(name)?.volume?.name;
     if (found.volume === undefined || [old, next].includes(found.volume.name)) continue;
-    // An unused set is deleted without a proof, and a migration's set can return only with its own workloads' claims.
-    const mayJoin =
-      outgoing.migration === undefined || (!outgoing.isUnused && isClaimOfAny(outgoing.migration.own, name));
-    if (old === undefined && mayJoin) leaving.set(name, found);
-    else if (next !== undefined || incoming.migration !== undefined) strays.push(found);
+    if (old === undefined && mayJoin(outgoing, name)) leaving.set(name, found);
+    else if (next !== undefined || changesWorkloads) strays.push(found);
   }
   return { outgoing: [...leaving.values()], strays };
 }
@@ -128,7 +152,7 @@ export const parkedBindings = ({ bindings, id }: VolumeSet): readonly Binding[] 
   bindings.flatMap(({ claim, volume }) => (volume === undefined ? [] : { claim: parkedClaim(claim, id), volume }));
 
 /** For each incoming claim, its volume before and after the swap. */
-export const exchangesOf = ({ outgoing, incoming }: Swap): readonly Exchange[] =>
+export const exchangesOf = ({ outgoing, incoming }: Swap<VolumeSet>): readonly Exchange[] =>
   incoming.bindings.map(({ claim, volume }) => ({
     claim: nameOf(claim),
     from: outgoing.bindings.find((each) => nameOf(each.claim) === nameOf(claim))?.volume?.name,

@@ -1,8 +1,8 @@
 // Older data comes back with its older workload. The user's manifests describe the present one, and are rejected if an
 // immutable field differs.
+
 import { deepEqual } from '../../../base/json.ts';
 import { compareQuantity } from '../../../base/quantity.ts';
-import type { KubeObject } from '../../../schema/object.ts';
 import type { Context } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';
 import { reason } from '../../base/reason.ts';
@@ -12,7 +12,8 @@ import { nameOf, typed } from '../../workload/objects.ts';
 import { claimIn } from '../../workload/pods/claims.ts';
 import { templateNames } from '../../workload/volumes.ts';
 import { isDeployment, referenceTo } from '../../workload/workload.ts';
-import type { VolumeSet } from './volume-set.ts';
+import type { VolumeSet } from '../volume-sets/set.ts';
+import { requestOf } from './bindings.ts';
 
 const IMMUTABLE = ['selector', 'serviceName', 'podManagementPolicy', 'volumeClaimTemplates'] as const;
 
@@ -54,8 +55,6 @@ export function warnOfImmutableFields({ warn }: Context, older: StatefulSet, pre
       differs(referenceTo(older), fields, isDeployment(older) ? 'kubectl replace --force' : 'perdure recreate'),
     );
 }
-
-const requestOf = ({ spec }: KubeObject): string => spec.resources.requests.storage;
 
 /** A claim that the pod template names is among the user's manifests, and comes back with the class and size of its volume. */
 export async function warnOfNamedClaims(context: Context, { namespace, workload, bindings }: VolumeSet): Promise<void> {

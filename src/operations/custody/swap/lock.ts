@@ -2,8 +2,9 @@ import { rfc3339Micro } from '../../../base/time.ts';
 import type { Context } from '../../base/context.ts';
 import { type FoundJournal, Journal } from '../journal.ts';
 import type { RestoreRecord } from '../record.ts';
+import { unfinishedSwap } from '../volume-sets/set.ts';
+import { setsIn } from '../volume-sets/store.ts';
 import { discardStaged } from './staged.ts';
-import { setsIn, unfinishedSwap } from './volume-set.ts';
 
 export interface SwapLock {
   /** Call it before the first change. From then on, the journal names this command as the one to run again. */
@@ -28,11 +29,11 @@ export async function withSwapLock<T>(
 ): Promise<T> {
   const state: RestoreRecord = abandoned?.state ?? {
     command,
+    mode: 'lock',
     phase: 'preparing',
     token: '',
     id: '',
     path: '',
-    test: false,
     logPieces: 0,
     created: [],
     startedAt: rfc3339Micro(given.clock.now()),
@@ -40,7 +41,7 @@ export async function withSwapLock<T>(
   const journal = new Journal(given, { operation: 'restore', namespace, workload, locksDatabase: true }, state);
   const context = journal.fence(given);
   await journal.lock(abandoned ?? undefined);
-  let isNeeded = state.id !== '';
+  let isNeeded = state.mode !== 'lock';
   let hasBegun = abandoned !== null;
   try {
     const result = await work(context, {
@@ -52,7 +53,7 @@ export async function withSwapLock<T>(
         isNeeded = true;
       },
     });
-    if (state.swap !== undefined) await discardStaged(context, namespace, workload, state);
+    if (state.mode === 'swap') await discardStaged(context, namespace, workload, state);
     await journal.release(false);
     journal.lost.signal.throwIfAborted();
     return result;

@@ -1,6 +1,5 @@
 // The state machine of every swap of volumes: a restore in place, a move, a rebuild, a major upgrade and `volumes use`.
 // Its state is read from the cluster before each step, so a first run and a recovery take the same path.
-import { recover } from '../recover.ts';
 
 /** A claim that takes part in a swap. Volumes are given by name. */
 export interface Slot {
@@ -45,15 +44,8 @@ export const hasIncoming = (slots: readonly Slot[]): boolean => slots.every((slo
 export function nextStep({ slots, isRecorded, isRetained, pods, isCopy, isWhole }: SwapState): SwapStep {
   const hasOutgoing = slots.some(({ holds, from }) => holds !== undefined && holds === from);
   const isUsable = isWhole && (!isCopy || pods === 'stopped');
-  const recovery = recover(
-    { phase: 'prepared' },
-    {
-      isWanted: true,
-      replacement: !hasOutgoing ? 'serving' : isUsable ? 'valid' : 'invalid',
-      isDisplaced: !slots.every((slot) => has(slot, slot.from, slot.to)),
-    },
-  );
-  if (recovery !== 'finish') return recovery === 'undo' ? 'reverse' : 'abandon';
+  const isUntouched = slots.every((slot) => has(slot, slot.from, slot.to));
+  if (hasOutgoing && !isUsable) return isUntouched ? 'abandon' : 'reverse';
   if (!isRecorded) return 'record';
   // The volume of a claim that a user has deleted would go as soon as its pod stops.
   if (!isRetained) return 'retain';

@@ -7,7 +7,8 @@ import { workloadOf } from '../../workload/database.ts';
 import { hasLogins, type Logins, readLogins } from '../../workload/logins.ts';
 import { liveVersionOf, typed } from '../../workload/objects.ts';
 import { usersWithSecrets } from '../../workload/passwords.ts';
-import { replacedIn, type VolumeSet } from './volume-set.ts';
+import type { VolumeSet } from '../volume-sets/set.ts';
+import { replacedIn } from '../volume-sets/set.ts';
 
 interface LoginsToKeep {
   /** Undefined if the database in service could not be asked. */

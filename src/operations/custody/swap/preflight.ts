@@ -8,9 +8,9 @@ import {
 } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, failedTo, OperationError } from '../../base/context.ts';
-import type { StorageClass } from '../../base/observed.ts';
+import type { PersistentVolumeClaim, Pod, StatefulSet, StorageClass } from '../../base/observed.ts';
 import { nullIfMissing } from '../../base/reads.ts';
-import { addressOf, nameOf, typed } from '../../workload/objects.ts';
+import { addressOf, nameOf } from '../../workload/objects.ts';
 import { deniedAmong, permissions } from '../../workload/permissions.ts';
 import { podsIn } from '../../workload/pods/claims.ts';
 import { whyCannotStop } from '../../workload/pods/dead-nodes.ts';
@@ -29,7 +29,7 @@ export const missingPermission = (context: Context, namespace: string): Promise<
     ...permissions({ ...CONFIG_MAPS, namespace }, ...ALL, 'update'),
   ]);
 
-export const classOf = async ({ client }: Context, { spec }: KubeObject): Promise<StorageClass | null> =>
+export const classOf = async ({ client }: Context, { spec }: PersistentVolumeClaim): Promise<StorageClass | null> =>
   spec.storageClassName ? client.get<StorageClass>(STORAGE_CLASSES, spec.storageClassName).catch(nullIfMissing) : null;
 
 type ClassParameters = Readonly<Record<string, string>>;
@@ -46,7 +46,7 @@ const namesPaths = (parameters: ClassParameters): boolean =>
   );
 
 /** Returns the reason why these claims cannot get new volumes, or undefined if they can. */
-export async function whyNoNewVolumes(context: Context, namespace: string, claims: readonly KubeObject[]) {
+export async function whyNoNewVolumes(context: Context, namespace: string, claims: readonly PersistentVolumeClaim[]) {
   const missing = await missingPermission(context, namespace);
   if (missing !== undefined) return missing;
   for (const claim of claims) {
@@ -63,20 +63,19 @@ export async function whyNoNewVolumes(context: Context, namespace: string, claim
 }
 
 /** @throws OperationError if stopping the workload would complete the deletion of one of these claims */
-export function checkNotTerminating(workload: KubeObject | null, claims: readonly KubeObject[]): void {
-  const doomed =
-    workload && claimsOfWorkload(typed(workload), claims).find(({ metadata }) => metadata.deletionTimestamp);
+export function checkNotTerminating(workload: StatefulSet | null, claims: readonly PersistentVolumeClaim[]): void {
+  const doomed = workload && claimsOfWorkload(workload, claims).find(({ metadata }) => metadata.deletionTimestamp);
   if (doomed)
     throw new OperationError(
-      `claim ${nameOf(doomed)} is being deleted, and would go as soon as ${referenceTo(typed(workload))} stops. Nothing was changed. See: perdure why pvc/${nameOf(doomed)} -n ${doomed.metadata.namespace}`,
+      `claim ${nameOf(doomed)} is being deleted, and would go as soon as ${referenceTo(workload)} stops. Nothing was changed. See: perdure why pvc/${nameOf(doomed)} -n ${doomed.metadata.namespace}`,
     );
 }
 
 /** A stop waits for every member, so it would only take down those on the other nodes. @throws OperationError */
-export async function checkCanStop(context: Context, workload: KubeObject): Promise<void> {
+export async function checkCanStop(context: Context, workload: StatefulSet): Promise<void> {
   // An interrupted run has already stopped it. A refusal would leave it so, whereas a failed run starts it again.
   if (workload.spec.replicas === 0) return;
-  const pods = podsOf(typed(workload), await podsIn(context, workload.metadata.namespace ?? ''));
+  const pods = podsOf(workload, await podsIn(context, workload.metadata.namespace ?? ''));
   const why = await whyCannotStop(context, pods);
   if (why !== undefined) throw new OperationError(`nothing was changed: ${why}`);
 }
@@ -89,16 +88,17 @@ export async function checkCanStop(context: Context, workload: KubeObject): Prom
 export async function checkSwappable(
   context: Context,
   namespace: string,
-  workload: KubeObject | null,
+  workload: StatefulSet | null,
   names: readonly string[],
-  isLeftOver: (pod: KubeObject) => boolean = () => false,
+  isLeftOver: (pod: Pod) => boolean = () => false,
 ): Promise<void> {
-  const [claims, pods] = [await claimsIn(context, namespace), await podsIn(context, namespace)];
+  const claims = await claimsIn(context, namespace);
+  const pods = await podsIn(context, namespace);
   checkNotTerminating(
     workload,
     claims.filter((each) => !names.includes(nameOf(each))),
   );
-  const own = workload === null ? [] : podsOf(typed(workload), pods);
+  const own = workload === null ? [] : podsOf(workload, pods);
   const others = pods.filter((pod) => !own.includes(pod) && !pod.metadata.deletionTimestamp && !isLeftOver(pod));
   const refuse = (reason: string): never => {
     throw new OperationError(`${reason}. Nothing was changed`);
@@ -121,7 +121,7 @@ export async function checkSwappable(
   if (workload === null) return;
   const [finalizer] = workload.metadata.finalizers ?? [];
   if (finalizer !== undefined)
-    refuse(`${referenceTo(typed(workload))} has to be recreated, and has the finalizer ${finalizer}`);
+    refuse(`${referenceTo(workload)} has to be recreated, and has the finalizer ${finalizer}`);
   // Its claims are disowned before it is deleted.
   await mayDelete(workload, 'Orphan');
 }

@@ -1,7 +1,6 @@
 // Moves PersistentVolumes between claims. Each function can be interrupted after any write and called again.
 
 import { PERSISTENT_VOLUME_CLAIMS, PERSISTENT_VOLUMES } from '../../../client/resources.ts';
-import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, OperationError } from '../../base/context.ts';
 import type { PersistentVolume, PersistentVolumeClaim } from '../../base/observed.ts';
 import { nullIfMissing } from '../../base/reads.ts';
@@ -11,8 +10,9 @@ import { claimIn } from '../../workload/pods/claims.ts';
 import { until } from '../../workload/pods/wait.ts';
 import { deleteClaim } from '../effects.ts';
 import { volumeOutlives } from '../permits.ts';
+import type { Binding, VolumeSet } from '../volume-sets/set.ts';
+import { parkedName } from '../volume-sets/set.ts';
 import { POLICY_ANNOTATION } from './bindings.ts';
-import { type Binding, parkedName, type VolumeSet } from './volume-set.ts';
 
 const REBIND_MS = 90_000;
 
@@ -22,17 +22,17 @@ export const claimsIn = async ({ client }: Context, namespace: string): Promise<
 export const volumeNamed = async ({ client }: Context, name: string | undefined): Promise<PersistentVolume | null> =>
   name ? client.get<PersistentVolume>(PERSISTENT_VOLUMES, name).catch(nullIfMissing) : null;
 
-const areBound = (claim: KubeObject | null | undefined, volume: PersistentVolume | null): boolean =>
+const areBound = (claim: PersistentVolumeClaim | null | undefined, volume: PersistentVolume | null): boolean =>
   !!claim && !!volume && claim.spec.volumeName === nameOf(volume) && volume.spec.claimRef?.uid === claim.metadata.uid;
 
 /** A claim's PersistentVolume. Null if the claim is pending, or has lost its volume. */
-export async function volumeOf(context: Context, claim: KubeObject): Promise<PersistentVolume | null> {
+export async function volumeOf(context: Context, claim: PersistentVolumeClaim): Promise<PersistentVolume | null> {
   const volume = await volumeNamed(context, claim.spec.volumeName);
   return areBound(claim, volume) ? volume : null;
 }
 
 /** Deletes a claim, but not its volume. */
-export const deleteRetained = async (context: Context, claim: KubeObject): Promise<void> =>
+export const deleteRetained = async (context: Context, claim: PersistentVolumeClaim): Promise<void> =>
   deleteClaim(context, claim, volumeOutlives(claim, await volumeNamed(context, claim.spec.volumeName)));
 
 /** Why a volume no longer belongs to the volume set, or null if it still does. */
@@ -71,7 +71,8 @@ export async function restorePolicies(
   bindings: readonly Binding[],
 ): Promise<void> {
   for (const { claim, volume } of bindings) {
-    const [holder, live] = [await claimIn(context, namespace, nameOf(claim)), await volumeNamed(context, volume?.name)];
+    const holder = await claimIn(context, namespace, nameOf(claim));
+    const live = await volumeNamed(context, volume?.name);
     const policy = live?.metadata.annotations?.[POLICY_ANNOTATION];
     if (policy === undefined || !areBound(holder, live) || holder?.metadata.deletionTimestamp) continue;
     await context.client.patch(PERSISTENT_VOLUMES, nameOf(live!), 'merge', {

@@ -1,14 +1,17 @@
 // Helm or a GitOps controller may recreate a workload while its swap is unfinished. This file saves what they wrote,
 // before the swap replaces it.
+
 import { deepEqual } from '../../../base/json.ts';
 import { CONFIG_MAPS } from '../../../client/resources.ts';
-import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, failedTo } from '../../base/context.ts';
+import type { ConfigMap, StatefulSet } from '../../base/observed.ts';
 import { detached, liveVersionOf, nameOf, putObject } from '../../workload/objects.ts';
-import { objectsOf, recordName, type Swap, setName } from './volume-set.ts';
+import type { Swap } from '../volume-sets/set.ts';
+import { recordName, setName } from '../volume-sets/set.ts';
+import { objectsOf } from '../volume-sets/store.ts';
 
 /** A workload's spec, without the fields that `stopWorkload` changes. */
-const lastingSpec = ({ spec }: KubeObject): object => ({
+const lastingSpec = ({ spec }: StatefulSet): object => ({
   ...spec,
   replicas: 0,
   persistentVolumeClaimRetentionPolicy: null,
@@ -22,7 +25,7 @@ const lastingSpec = ({ spec }: KubeObject): object => ({
 export async function saveIfRecreated(
   context: Context,
   { outgoing, incoming }: Swap,
-  current: KubeObject,
+  current: StatefulSet,
 ): Promise<void> {
   const { uid, generation } = current.metadata;
   const isRecorded = [outgoing, incoming].some(({ workload }) =>
@@ -39,12 +42,7 @@ export async function saveIfRecreated(
   );
 }
 
-const contentOf = ({ kind, metadata, data, binaryData }: KubeObject): unknown => [
-  kind,
-  metadata.name,
-  data,
-  binaryData,
-];
+const contentOf = ({ kind, metadata, data, binaryData }: ConfigMap): unknown => [kind, metadata.name, data, binaryData];
 
 /** Copies the ConfigMaps and Secrets that the swap will overwrite, unless one of its volume sets has their content. */
 export async function saveChangedConfiguration(context: Context, { outgoing, incoming }: Swap): Promise<void> {

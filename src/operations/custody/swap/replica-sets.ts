@@ -1,6 +1,7 @@
 // A chart's read replicas are a StatefulSet of their own. When the primary gets other data, they cannot follow it, and
 // would keep serving the data that it had. So they stop with the primary, and start again on empty volumes, as its own
 // replicas do.
+
 import { parseTime, rfc3339Micro } from '../../../base/time.ts';
 import { type Context, failedTo, OperationError } from '../../base/context.ts';
 import { ordinalIn } from '../../base/facts/owner.ts';
@@ -18,27 +19,22 @@ import { templateNames } from '../../workload/volumes.ts';
 import { isDeployment, referenceTo } from '../../workload/workload.ts';
 import { recordReplaced } from '../custodian.ts';
 import { flagFor } from '../risks.ts';
+import type { ReplicasSet, Swap, VolumeSet, WholeSet } from '../volume-sets/set.ts';
+import { commandFor, setName, swapsAmong, unfinishedSwap } from '../volume-sets/set.ts';
+import { createSet, forgetSet, setsIn } from '../volume-sets/store.ts';
 import { bindingOf, successorOf } from './bindings.ts';
 import { whyNoNewVolumes } from './preflight.ts';
 import { claimsIn, retain } from './rebind.ts';
 import { claimsOfWorkload, stopWorkload } from './stop.ts';
-import { newSetId, recordOutgoing, useSet } from './swap.ts';
-import {
-  commandFor,
-  createSet,
-  forgetSet,
-  type Swap,
-  setName,
-  setsIn,
-  unfinishedSwap,
-  type VolumeSet,
-} from './volume-set.ts';
+import { newSetId, recordOutgoing } from './swap.ts';
+import { useSet } from './use-set.ts';
 
 /** How long a replica gets to reconnect by itself. PostgreSQL tries every five seconds. */
 const RECONNECT_MS = 20_000;
 
 /** The reasons that are recorded with the replicas' old volumes, and with their new ones. */
-const [REASON, EMPTY] = ['its primary got other data', 'empty volumes for replicas'];
+const REASON = 'its primary got other data';
+const EMPTY = 'empty volumes for replicas';
 
 const membersOf = (set: StatefulSet, { members }: SetDataFacts): readonly MemberFacts[] =>
   members.filter(({ name }) => ordinalIn(set, name) >= 0);
@@ -96,11 +92,13 @@ export async function checkReplicaSets(context: Context, set: StatefulSet): Prom
     context.note(`the replicas in ${listed(refilled)} stop too, get empty volumes, and copy the primary again`);
 }
 
-async function emptySetFor(context: Context, set: StatefulSet, primary: StatefulSet): Promise<VolumeSet> {
+async function emptySetFor(context: Context, set: StatefulSet, primary: StatefulSet): Promise<ReplicasSet> {
   const { namespace = '', uid } = set.metadata;
   const claims = claimsOfWorkload(set, await claimsIn(context, namespace));
   const templates = templateNames(set);
-  const incoming: VolumeSet = {
+  const incoming: ReplicasSet = {
+    kind: 'replicas',
+    phase: 'staged',
     namespace,
     id: newSetId(context, 'new'),
     createdAt: rfc3339Micro(context.clock.now()),
@@ -108,15 +106,15 @@ async function emptySetFor(context: Context, set: StatefulSet, primary: Stateful
     primary: nameOf(primary),
     workload: detached(set),
     workloadUid: uid,
-    isUnused: true,
     bindings: claims
       .filter((claim) => nameOf(claim).startsWith(`${templates[0]}-${nameOf(set)}-`))
       .map((claim) => bindingOf(successorOf(claim), null)),
     templates,
     objects: [],
+    leaderRecords: [],
   };
   for (const leftover of await setsIn(context, namespace))
-    if (leftover.primary !== undefined && leftover.isUnused && nameOf(leftover.workload) === nameOf(set))
+    if (leftover.kind === 'replicas' && leftover.phase === 'staged' && nameOf(leftover.workload) === nameOf(set))
       await forgetSet(context, leftover);
   await createSet(context, incoming);
   return incoming;
@@ -124,12 +122,8 @@ async function emptySetFor(context: Context, set: StatefulSet, primary: Stateful
 
 /** The unfinished swaps of the replicas of a workload. */
 async function stoppedReplicas(context: Context, namespace: string, name: string): Promise<readonly Swap[]> {
-  const records = await setsIn(context, namespace);
-  return records
-    .filter(({ primary }) => primary === name)
-    .flatMap((incoming) =>
-      records.filter(({ replacedBy }) => replacedBy === incoming.id).map((outgoing) => ({ outgoing, incoming })),
-    );
+  const swaps = swapsAmong(await setsIn(context, namespace));
+  return swaps.filter(({ incoming }) => incoming.kind === 'replicas' && incoming.primary === name);
 }
 
 /**
@@ -158,7 +152,7 @@ export async function stopReplicaSets(context: Context, primary: StatefulSet): P
   }
 }
 
-async function swapIn(context: Context, incoming: VolumeSet): Promise<void> {
+async function swapIn(context: Context, incoming: WholeSet): Promise<void> {
   context.report({ kind: 'waiting', reason: `giving empty volumes to sts/${nameOf(incoming.workload)}` });
   const kept = await useSet(context, incoming, REASON).catch(
     failedTo(

@@ -1,14 +1,18 @@
 // Kept volumes return with the Secrets that a migration or a restore has replaced, and so with the passwords of their time.
+
 import type { KubeObject } from '../../../schema/object.ts';
 import { accountsOf } from '../../accounts/find.ts';
 import { decoded, readSources, type SecretKey, type Sources } from '../../accounts/sources.ts';
 import type { Context } from '../../base/context.ts';
+import type { StatefulSet } from '../../base/observed.ts';
 import { listed } from '../../base/text.ts';
 import { workloadOf } from '../../workload/database.ts';
 import { nameOf, typed } from '../../workload/objects.ts';
 import { mayHaveChangedSince } from '../../workload/passwords.ts';
 import { refuseUnlessAccepted } from '../risks.ts';
-import { objectsOf, type VolumeSet } from './volume-set.ts';
+import type { WholeSet } from '../volume-sets/set.ts';
+import { ownParts } from '../volume-sets/set.ts';
+import { objectsOf } from '../volume-sets/store.ts';
 
 interface StoredPassword {
   readonly user: string;
@@ -39,11 +43,12 @@ async function passwordsOf(
 }
 
 /** @throws OperationError if a password has changed since the swap, so that `set` would make the earlier one valid */
-export async function checkNoRevokedPassword(context: Context, set: VolumeSet, inService: KubeObject): Promise<void> {
-  const { namespace, workload, migration, objects, createdAt } = set;
-  if (migration === undefined && !objects.some(({ kind }) => kind === 'Secret')) return;
+export async function checkNoRevokedPassword(context: Context, set: WholeSet, inService: StatefulSet): Promise<void> {
+  const { namespace, workload, objects, createdAt } = set;
+  const changesWorkloads = ownParts(set) !== undefined;
+  if (!changesWorkloads && !objects.some(({ kind }) => kind === 'Secret')) return;
   // A restore writes the Secrets itself, just before it creates the workload.
-  const since = migration === undefined ? (inService.metadata.creationTimestamp ?? '') : createdAt;
+  const since = changesWorkloads ? createdAt : (inService.metadata.creationTimestamp ?? '');
   const earlier = await passwordsOf(context, namespace, workload, await objectsOf(context, set));
   const changed = new Set<string>();
   for (const { user, secret, password } of await passwordsOf(context, namespace, inService)) {

@@ -1,37 +1,31 @@
 // Carries out the steps of custody/swap/next-step.ts. No volume is deleted or written to.
+
 import { deepEqual } from '../../../base/json.ts';
 import { type Context, OperationError } from '../../base/context.ts';
 import { reason } from '../../base/reason.ts';
 import { listed } from '../../base/text.ts';
 import { nameOf } from '../../workload/objects.ts';
+import type { Binding, Swap, VolumeSet } from '../volume-sets/set.ts';
+import { isWhole, NO_BACKUPS, ownParts, setName, volumeNames } from '../volume-sets/set.ts';
+import { createSet, setsIn, updateSet } from '../volume-sets/store.ts';
 import { bindingOf, displaces, inheritingRetain, parkedBindings, sortNewcomers, successorOf } from './bindings.ts';
 import { hasIncoming, nextStep, type Slot, type SwapState } from './next-step.ts';
 import { claimsIn, rebind, retain, volumeNamed, volumeOf, whyLost } from './rebind.ts';
-import {
-  type Binding,
-  createSet,
-  type Swap,
-  setName,
-  setsIn,
-  updateSet,
-  type VolumeSet,
-  volumeNames,
-} from './volume-set.ts';
 
 /** A swap takes about five steps. More means that another client keeps undoing them. */
 const MAX_STEPS = 20;
 
 /** What stops for a swap: one member, or a whole workload. */
-export interface Scope extends Pick<SwapState, 'isCopy'> {
+export interface Scope<Set extends VolumeSet> extends Pick<SwapState, 'isCopy'> {
   pods(): Promise<SwapState['pods']>;
-  stop(swap: Swap): Promise<void>;
+  stop(swap: Swap<Set>): Promise<void>;
   /** Called repeatedly while something holds up the deletion of a claim. */
   freeClaims(): Promise<void>;
 }
 
-interface SwapEnd {
+interface SwapEnd<Set> {
   readonly step: 'rebind' | 'abandon' | 'reverse';
-  readonly outgoing: VolumeSet;
+  readonly outgoing: Set;
   /** Volumes that the claims got during the swap, because a controller recreated them. They are kept too. */
   readonly strays: readonly VolumeSet[];
 }
@@ -51,16 +45,14 @@ export async function checkWhole(context: Context, set: VolumeSet, advice = ''):
   }
 }
 
-async function slotsOf(context: Context, { outgoing, incoming }: Swap): Promise<readonly Slot[]> {
+async function slotsOf(context: Context, { outgoing, incoming }: Swap<VolumeSet>): Promise<readonly Slot[]> {
   const claims = await claimsIn(context, incoming.namespace);
   const names = new Set([...incoming.bindings, ...outgoing.bindings].map(({ claim }) => nameOf(claim)));
   const slots = [...names].map(async (name) => {
-    const [from, to] = [outgoing, incoming].map(
-      ({ bindings }) => bindings.find(({ claim }) => nameOf(claim) === name)?.volume?.name,
-    );
+    const volumeIn = ({ bindings }: VolumeSet) => bindings.find(({ claim }) => nameOf(claim) === name)?.volume?.name;
     const live = claims.find((each) => nameOf(each) === name);
     const isBound = live !== undefined && !live.metadata.deletionTimestamp && (await volumeOf(context, live)) !== null;
-    return { from, to, holds: live?.spec.volumeName, isBound };
+    return { from: volumeIn(outgoing), to: volumeIn(incoming), holds: live?.spec.volumeName, isBound };
   });
   return Promise.all(slots);
 }
@@ -73,7 +65,7 @@ export async function isCommitted(context: Context, { bindings }: Pick<VolumeSet
 }
 
 /** A volume that is gone is dropped from its set, so that it does not block the swap. */
-export async function withoutLost(context: Context, set: VolumeSet): Promise<VolumeSet> {
+export async function withoutLost<Set extends VolumeSet>(context: Context, set: Set): Promise<Set> {
   const bindings: Binding[] = [];
   for (const each of set.bindings)
     bindings.push((await whyLost(context, set, each)) === null ? each : { claim: each.claim });
@@ -85,30 +77,38 @@ export const hasAllVolumes = async (context: Context, set: VolumeSet): Promise<b
 
 const stemOf = ({ id }: VolumeSet): string => id.replace(/-\w+$/, '');
 
+const ownerOf = (set: VolumeSet): string => (set.kind === 'member' ? set.member : nameOf(set.workload));
+
 function straySet(outgoing: VolumeSet, bindings: readonly Binding[], earlier: number): VolumeSet {
-  const { namespace, createdAt, workload, workloadUid, templates, member } = outgoing;
-  return {
-    namespace,
+  const owner = ownerOf(outgoing);
+  const fields = {
+    namespace: outgoing.namespace,
     id: `${stemOf(outgoing)}-${earlier + 1}-stray`,
-    createdAt,
-    reason: `${member ?? nameOf(workload)} got them during an unfinished swap`,
-    workload,
-    workloadUid,
-    ...(member && { member }),
-    ...(outgoing.migration && { isOnlyReadable: true }),
+    createdAt: outgoing.createdAt,
+    reason: `${owner} got them during an unfinished swap`,
+    workload: outgoing.workload,
     bindings,
-    templates,
-    objects: [],
-  };
+    phase: 'kept',
+  } as const;
+  if (outgoing.kind === 'member') return { ...fields, kind: 'member', member: owner, replacement: 'copy', held: [] };
+  if (!isWhole(outgoing) || ownParts(outgoing) !== undefined) return { ...fields, kind: 'readable' };
+  const { workloadUid, templates } = outgoing;
+  return { ...fields, ...NO_BACKUPS, kind: 'workload', workloadUid, templates, objects: [], leaderRecords: [] };
 }
 
 /** The outgoing set and the stray ones, as they should be recorded. `found` is what the claims hold now. */
-async function leavingSets(context: Context, swap: Swap, records: readonly VolumeSet[], found: readonly Binding[]) {
+async function leavingSets<Set extends VolumeSet>(
+  context: Context,
+  swap: Swap<Set>,
+  records: readonly VolumeSet[],
+  found: readonly Binding[],
+) {
   const isStray = ({ id }: VolumeSet): boolean =>
     id.endsWith('-stray') && id !== swap.incoming.id && id.startsWith(`${stemOf(swap.outgoing)}-`);
   const strays = await Promise.all(records.filter(isStray).map((each) => withoutLost(context, each)));
   const known = strays.flatMap(volumeNames);
-  const outgoing = await withoutLost(context, records.find(({ id }) => id === swap.outgoing.id) ?? swap.outgoing);
+  const recorded = records.find((each): each is Set => each.id === swap.outgoing.id);
+  const outgoing = await withoutLost(context, recorded ?? swap.outgoing);
   const sorted = sortNewcomers(
     { ...swap, outgoing },
     found.filter(({ volume }) => !known.includes(volume?.name ?? '')),
@@ -117,12 +117,12 @@ async function leavingSets(context: Context, swap: Swap, records: readonly Volum
   return { outgoing: { ...outgoing, bindings: sorted.outgoing }, strays };
 }
 
-async function observe(context: Context, planned: Swap, scope: Scope) {
+async function observe<Set extends VolumeSet>(context: Context, planned: Swap<Set>, scope: Scope<Set>) {
   const incoming = await withoutLost(context, planned.incoming);
   const swap = { ...planned, incoming };
-  const isWhole = deepEqual(volumeNames(incoming), volumeNames(planned.incoming));
   const records = await setsIn(context, incoming.namespace);
-  const [pods, slots] = [await scope.pods(), await slotsOf(context, swap)];
+  const pods = await scope.pods();
+  const slots = await slotsOf(context, swap);
   const found = await displacedBy(context, incoming);
   // Pods that stay also keep the empty claims that they have got.
   const stays = pods === 'wanted' && hasIncoming(slots);
@@ -130,17 +130,18 @@ async function observe(context: Context, planned: Swap, scope: Scope) {
   const entering = inheritingRetain(incoming.bindings, outgoing.bindings).filter(
     ({ claim, volume }) => volume || !stays || !found.some((each) => nameOf(each.claim) === nameOf(claim)),
   );
-  const unrecorded = [outgoing, ...strays]
+  const leaving: readonly VolumeSet[] = [outgoing, ...strays];
+  const unrecorded = leaving
     .map((set) => ({ set, record: records.find(({ id }) => id === set.id) }))
     .filter(({ set, record }) => !deepEqual(volumeNames(set), record ? volumeNames(record) : []));
   // The old volumes leave the claims first, so that no pod can start on them any more.
-  const bindings = [...[outgoing, ...strays].flatMap(parkedBindings), ...entering];
+  const bindings = [...leaving.flatMap(parkedBindings), ...entering];
   const volumes = await Promise.all(volumeNames({ bindings }).map((name) => volumeNamed(context, name)));
   const isRetained = volumes.every((each) => each?.spec.persistentVolumeReclaimPolicy === 'Retain');
   const state: SwapState = {
     slots,
     pods,
-    isWhole,
+    isWhole: deepEqual(volumeNames(incoming), volumeNames(planned.incoming)),
     isRetained,
     isRecorded: unrecorded.length === 0,
     isCopy: scope.isCopy,
@@ -149,7 +150,11 @@ async function observe(context: Context, planned: Swap, scope: Scope) {
 }
 
 /** Begins or continues a swap. The caller holds the lock, and starts the pods again afterwards. */
-export async function runSwap(context: Context, swap: Swap, scope: Scope): Promise<SwapEnd> {
+export async function runSwap<Set extends VolumeSet>(
+  context: Context,
+  swap: Swap<Set>,
+  scope: Scope<Set>,
+): Promise<SwapEnd<Set>> {
   const { incoming } = swap;
   for (let count = 0; count < MAX_STEPS; count++) {
     const { state, outgoing, strays, unrecorded, bindings } = await observe(context, swap, scope);
@@ -171,7 +176,7 @@ export async function runSwap(context: Context, swap: Swap, scope: Scope): Promi
             'guarded',
             reason(
               'StrayWritesKept',
-              { subject: outgoing.member ?? nameOf(outgoing.workload), kept: strays.map(setName) },
+              { subject: ownerOf(outgoing), kept: strays.map(setName) },
               (p) =>
                 `${p.subject} got empty volumes during an unfinished swap. Any writes to those are kept as ${listed(p.kept)}`,
             ),

@@ -1,17 +1,13 @@
 // Deletes what a restore has prepared for a swap.
 
-import { SECRETS } from '../../../client/resources.ts';
-import type { KubeObject } from '../../../schema/object.ts';
 import type { Context } from '../../base/context.ts';
-import { unlessForbidden } from '../../base/reads.ts';
 import { nameOf } from '../../workload/objects.ts';
 import { untilCleanedUp, untilGone } from '../../workload/pods/wait.ts';
 import { deleteIfMarked } from '../created.ts';
-import { deleteOwn } from '../effects.ts';
 import { neverServed } from '../permits.ts';
 import type { RestoreRecord } from '../record.ts';
-import { releaseSet } from './swap.ts';
-import { recordName, setsIn } from './volume-set.ts';
+import { forgetSecrets, setsIn } from '../volume-sets/store.ts';
+import { releaseSet } from './release.ts';
 
 type Leftovers = Pick<RestoreRecord, 'token' | 'created' | 'swap'>;
 
@@ -43,14 +39,7 @@ export async function discardStaged(
 ): Promise<void> {
   await deleteTemporary(context, state, ['persistentvolumeclaims', 'configmaps', 'secrets'], untilCleanedUp);
   const sets = (await setsIn(context, namespace)).filter((each) => nameOf(each.workload) === workload);
-  for (const set of sets.filter(({ isUnused }) => isUnused)) await releaseSet(context, set, neverServed(set));
+  for (const set of sets.filter(({ phase }) => phase === 'staged')) await releaseSet(context, set, neverServed(set));
   const id = state.swap?.kept;
-  // Delete any orphaned Secret. `createSet` stores a volume set in a ConfigMap and, if needed, a Secret. The Secret is
-  // created first and deleted last, so an interruption can leave it behind.
-  if (id && !sets.some((each) => each.id === id))
-    await deleteOwn(
-      context,
-      { ...SECRETS, namespace },
-      recordName({ id, workload: { metadata: { name: workload } } as KubeObject }),
-    ).catch(unlessForbidden);
+  if (id && !sets.some((each) => each.id === id)) await forgetSecrets(context, namespace, id);
 }

@@ -11,7 +11,8 @@ import { workloadOf } from '../../workload/database.ts';
 import { findLeader } from '../../workload/leader.ts';
 import { liveVersionOf, typed } from '../../workload/objects.ts';
 import { firstMember } from '../../workload/workload.ts';
-import { setName, type VolumeSet } from './volume-set.ts';
+import type { VolumeSet } from '../volume-sets/set.ts';
+import { setName } from '../volume-sets/set.ts';
 
 /** True unless every replica in the StatefulSet is known to have caught up. */
 export const hasStaleReplica = ({ spec: { replicas = 1 } }: StatefulSet, data: SetDataFacts): boolean =>
@@ -29,7 +30,7 @@ export const rivalOf = (leader: string, set: StatefulSet, present: string | unde
 
 /** Returns a reason if a stale replica could become the master on these kept volumes. */
 export async function whyReplicaMayLead(context: Context, kept: VolumeSet): Promise<string | undefined> {
-  if (kept.staleReplicas === undefined) return undefined;
+  if (kept.kind !== 'workload' || kept.staleReplicas === undefined) return undefined;
   const { leader, backup } = kept.staleReplicas;
   const set = typed((await liveVersionOf(context, kept.namespace, kept.workload)) ?? kept.workload);
   const { profile } = await workloadOf(context, set);

@@ -2,13 +2,12 @@
 
 import { parseTime } from '../../../base/time.ts';
 import { PERSISTENT_VOLUME_CLAIMS, PODS } from '../../../client/resources.ts';
-import type { KubeObject } from '../../../schema/object.ts';
 import { isStatus } from '../../../schema/status.ts';
 import { type Context, failedTo, OperationError } from '../../base/context.ts';
 import { isReady, isTerminating } from '../../base/facts/pod-facts.ts';
-import type { Pod, StatefulSet } from '../../base/observed.ts';
+import type { PersistentVolumeClaim, Pod, StatefulSet } from '../../base/observed.ts';
 import { claimsFor } from '../../workload/claims.ts';
-import { addressOf, liveVersionOf, nameOf, typed } from '../../workload/objects.ts';
+import { addressOf, liveVersionOf, nameOf } from '../../workload/objects.ts';
 import { MOVER_LABEL, podsIn } from '../../workload/pods/claims.ts';
 import { whyCannotStop } from '../../workload/pods/dead-nodes.ts';
 import { until } from '../../workload/pods/wait.ts';
@@ -32,8 +31,10 @@ const graceMsOf = ({ spec }: StatefulSet): number => 1000 * (spec.template.spec.
 /** How long a workload may take to stop, one member after the other. */
 export const stopLimitMs = (set: StatefulSet): number => STOP_MS + graceMsOf(set) * (set.status?.replicas || 1);
 
-export const claimsOfWorkload = (set: StatefulSet, claims: readonly KubeObject[]): readonly KubeObject[] =>
-  volumesOf(set, '').flatMap((volume) => claimsFor(set, volume, claims));
+export const claimsOfWorkload = (
+  set: StatefulSet,
+  claims: readonly PersistentVolumeClaim[],
+): readonly PersistentVolumeClaim[] => volumesOf(set, '').flatMap((volume) => claimsFor(set, volume, claims));
 
 /** The pods that keep these claims from being deleted. Includes Succeeded and Failed pods. */
 export const holdersOf = (claims: readonly string[], pods: readonly Pod[]): readonly Pod[] =>
@@ -45,7 +46,7 @@ export const holdersOf = (claims: readonly string[], pods: readonly Pod[]): read
  * Keeps a workload's claims from being garbage-collected. A `Delete` retention policy makes the StatefulSet or its pods
  * the owners of the claims, so this function sets the policy to `Retain` and removes those owner references.
  */
-export async function disownClaims(context: Context, namespace: string, workload: KubeObject): Promise<void> {
+export async function disownClaims(context: Context, namespace: string, workload: StatefulSet): Promise<void> {
   const { client } = context;
   if (Object.values(workload.spec.persistentVolumeClaimRetentionPolicy ?? {}).includes('Delete'))
     await client.patch(addressOf(workload, namespace), nameOf(workload), 'merge', {
@@ -55,7 +56,7 @@ export async function disownClaims(context: Context, namespace: string, workload
     const live = isDeployment(workload) ? null : await liveVersionOf(context, namespace, workload);
     return live === null || live.status?.observedGeneration === live.metadata.generation;
   });
-  for (const { metadata } of claimsOfWorkload(typed(workload), await claimsIn(context, namespace)))
+  for (const { metadata } of claimsOfWorkload(workload, await claimsIn(context, namespace)))
     if (metadata.ownerReferences?.some(isWorkloadOwner))
       await client.patch({ ...PERSISTENT_VOLUME_CLAIMS, namespace }, metadata.name ?? '', 'merge', {
         metadata: { ownerReferences: metadata.ownerReferences.filter((owner) => !isWorkloadOwner(owner)) },
@@ -112,7 +113,7 @@ export async function dropLostReaders(context: Context, pods: readonly Pod[]): P
  * Scales a StatefulSet back after its stop has timed out, so that its members start again on the volumes that they had.
  * A Deployment has to stay at zero: see `untilRestartable`.
  */
-async function giveUpStop(context: Context, namespace: string, workload: KubeObject): Promise<void> {
+async function giveUpStop(context: Context, namespace: string, workload: StatefulSet): Promise<void> {
   const { replicas } = workload.spec;
   if (isDeployment(workload) || replicas === 0) return;
   await context.client.patch(addressOf(workload, namespace), nameOf(workload), 'merge', {
@@ -121,7 +122,7 @@ async function giveUpStop(context: Context, namespace: string, workload: KubeObj
   });
   context.warn(
     'unfinished',
-    `${referenceTo(typed(workload))} did not stop, so it is scaled back, and stays on its present volumes`,
+    `${referenceTo(workload)} did not stop, so it is scaled back, and stays on its present volumes`,
   );
 }
 
@@ -132,10 +133,10 @@ async function giveUpStop(context: Context, namespace: string, workload: KubeObj
 export async function stopWorkload(
   context: Context,
   namespace: string,
-  workload: KubeObject,
+  workload: StatefulSet,
   { needsData = false, isUndo = false } = {},
-): Promise<KubeObject> {
-  const set = typed(workload);
+): Promise<StatefulSet> {
+  const set = workload;
   await disownClaims(context, namespace, workload);
   const policy = !isDeployment(set) && { persistentVolumeClaimRetentionPolicy: RETAIN };
   const losses: string[] = [];
@@ -181,8 +182,8 @@ export async function stopWorkload(
 }
 
 /** A Deployment that is scaled up again does not wait for its last pod to end, so two servers would share its volume. */
-export async function untilRestartable(context: Context, namespace: string, workload: KubeObject): Promise<void> {
-  const set = typed(workload);
+export async function untilRestartable(context: Context, namespace: string, workload: StatefulSet): Promise<void> {
+  const set = workload;
   const hasEnded = async (): Promise<boolean> =>
     (await liveVersionOf(context, namespace, workload))?.spec.replicas !== 0 ||
     podsOf(set, await podsIn(context, namespace)).length === 0;
@@ -199,10 +200,10 @@ const scaledUp = (set: StatefulSet): OperationError =>
  * change of its spec, so it also reveals a client that has scaled it up and down again.
  * @throws OperationError if it may have run since
  */
-export async function deleteStopped(context: Context, namespace: string, stopped: KubeObject): Promise<void> {
+export async function deleteStopped(context: Context, namespace: string, stopped: StatefulSet): Promise<void> {
   const { uid, generation } = stopped.metadata;
   for (let live = await liveVersionOf(context, namespace, stopped); live !== null; ) {
-    if (live.metadata.uid !== uid || live.metadata.generation !== generation) throw scaledUp(typed(stopped));
+    if (live.metadata.uid !== uid || live.metadata.generation !== generation) throw scaledUp(stopped);
     const isChanged = await deleteUnchanged(context, addressOf(stopped, namespace), live, underLock(context)).then(
       () => false,
       (error: unknown) => isStatus(error, 'Conflict') || Promise.reject(error),
@@ -211,5 +212,5 @@ export async function deleteStopped(context: Context, namespace: string, stopped
   }
   // Compare UIDs instead of waiting for a 404, because a GitOps controller may recreate the workload at once.
   const isGone = async (): Promise<boolean> => (await liveVersionOf(context, namespace, stopped))?.metadata.uid !== uid;
-  await until(context, `${referenceTo(typed(stopped))} is gone`, isGone);
+  await until(context, `${referenceTo(stopped)} is gone`, isGone);
 }

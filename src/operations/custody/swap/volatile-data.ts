@@ -9,14 +9,14 @@ import { backupMethodOf } from '../../databases/backup-methods.ts';
 import { containerFor, type DataProfile, type MemberFacts, PROFILES } from '../../members/index.ts';
 import { clusterAccess } from '../../workload/cluster-access.ts';
 import { workloadOf } from '../../workload/database.ts';
-import { liveVersionOf, nameOf, typed } from '../../workload/objects.ts';
+import { liveVersionOf, nameOf } from '../../workload/objects.ts';
 import { podsIn } from '../../workload/pods/claims.ts';
 import { isUnlogged, surveyOf } from '../../workload/survey.ts';
 import { memberOf } from '../../workload/transfer/member.ts';
 import { offClaims } from '../../workload/volumes.ts';
 import { runningPods } from '../../workload/workload.ts';
 import { needsSaving } from '../clean-stop.ts';
-import type { VolumeSet } from './volume-set.ts';
+import type { WholeSet } from '../volume-sets/set.ts';
 
 /**
  * Explains why the member may have data outside its claims. Returns undefined if every check that its profile supports
@@ -54,13 +54,13 @@ async function whyNotOnClaims(
   return outside && `${name} keeps data in ${outside.path}, which is not on a claim`;
 }
 
-type Kept = Pick<VolumeSet, 'namespace' | 'workload' | 'workloadUid'>;
+type Kept = Pick<WholeSet, 'namespace' | 'workload'> & Partial<Pick<WholeSet, 'workloadUid'>>;
 
 async function findVolatileData(context: Context, kept: Kept): Promise<string | undefined> {
   const current = await liveVersionOf(context, kept.namespace, kept.workload);
   // If the workload still runs on the kept volumes, it will not be stopped, so no data is at risk.
   if (current === null || current.metadata.uid === kept.workloadUid) return undefined;
-  const set = typed(current);
+  const set = current;
   const pods = runningPods(set, await podsIn(context, kept.namespace)).filter(({ status }) =>
     status.containerStatuses?.some(({ state }) => state?.running !== undefined),
   );

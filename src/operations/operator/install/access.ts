@@ -1,13 +1,13 @@
 // The bindings that let the operator change workloads and run commands. Its webhooks see only where it has one.
+
 import type { Client } from '../../../client/client.ts';
 import { CLUSTER_ROLE_BINDINGS, ROLE_BINDINGS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { nullIfMissing } from '../../base/reads.ts';
+import { WORKLOAD_ROLE } from '../../workload/operator-access.ts';
 import { WEBHOOK } from '../configuration.ts';
 import { type Scope, serves } from '../scope.ts';
 import { binding, role, serviceAccount } from './rbac.ts';
-
-export const WORKLOAD_ROLE = 'perdure-ask-members';
 
 /** The operator needs its binding after a policy is deleted, in order to reset the partition. */
 const NEVER_PRUNED = {

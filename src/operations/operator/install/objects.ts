@@ -5,18 +5,22 @@ import MANIFESTS from '../../../../examples/operator/operator.yaml?raw' with { t
 import type { KubeObject } from '../../../schema/object.ts';
 import { parseDocuments } from '../../backup/documents.ts';
 import { containerCommand } from '../../schedules/loaded-package.ts';
+import { WORKLOAD_ROLE } from '../../workload/operator-access.ts';
 import { WEBHOOK, type Webhook } from '../configuration.ts';
 import { FAIL_CLOSED_ANNOTATION, WORKLOADS_WEBHOOK } from '../fail-closed.ts';
 import { byName } from '../scope.ts';
-import { clusterBinding, WORKLOAD_ROLE } from './access.ts';
+import { clusterBinding } from './access.ts';
 import { growthPermissions, growthRules, RESIZE_WEBHOOK } from './growth.ts';
 import { METRICS_PORT, monitoringObjects } from './monitoring.ts';
 import { binding, serviceAccount } from './rbac.ts';
-import { scaleUpPermissions, scaleUpRules } from './scale-up.ts';
+import { scaleUpRules } from './scale-up.ts';
 import { type OperatorValues, prometheusWords, scopeFor, servesAll } from './values.ts';
 
 /** On the host's network, a new pod may have no node with a free port until an old one has gone. */
 const WITHOUT_SURGE = { rollingUpdate: { maxSurge: 0, maxUnavailable: 1 } };
+/** How many rules at the end of the workload role only the value `recovery` needs. */
+const RECOVERY_RULES = 7;
+const VOLUME_ACCESS = 'perdure-rebind-volumes';
 const EXCLUSION = 'perdure-operator-excluded';
 /** Every pod has 64 MiB there. An emptyDir would make a plain `kubectl drain` refuse the operator's node. */
 const SCRATCH = '/dev/shm';
@@ -110,8 +114,9 @@ function networkPolicy({ namespace, values }: OperatorSetup): KubeObject {
 
 function workloadAccess(role: KubeObject, { namespace, values }: OperatorSetup): readonly KubeObject[] {
   const operator = serviceAccount(namespace, WEBHOOK);
+  const own = values.recovery ? role.rules : role.rules.slice(0, -RECOVERY_RULES);
   return [
-    { ...role, rules: [...role.rules, ...growthRules(values), ...scaleUpRules(values)] },
+    { ...role, rules: [...own, ...growthRules(values), ...scaleUpRules(values)] },
     ...values.namespaces.map((each) => binding(role, operator, each)),
     ...(servesAll(values) ? [clusterBinding(namespace)] : []),
   ];
@@ -124,6 +129,7 @@ function adapted(object: KubeObject, setup: OperatorSetup): readonly KubeObject[
   const operator = serviceAccount(namespace, WEBHOOK);
   if (metadata.name === WORKLOAD_ROLE) return workloadAccess(object, setup);
   if (metadata.name === EXCLUSION && scopeFor(values).excludedNamespaces === undefined) return [];
+  if (metadata.name === VOLUME_ACCESS && !values.recovery && !values.scaleUp.claims) return [];
   switch (kind) {
     case 'PriorityClass':
       return values.priorityClassName === metadata.name ? [object] : [];
@@ -174,5 +180,4 @@ export const operatorObjects = (setup: OperatorSetup): readonly KubeObject[] => 
   ...(setup.values.networkPolicy.enabled ? [networkPolicy(setup)] : []),
   ...monitoringObjects(setup.namespace, setup.values),
   ...growthPermissions(setup.namespace, setup.values),
-  ...scaleUpPermissions(setup.namespace, setup.values),
 ];

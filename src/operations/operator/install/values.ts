@@ -23,6 +23,7 @@ export interface OperatorValues {
     readonly port: number;
   };
   readonly hostNetwork: boolean;
+  readonly recovery: boolean;
   readonly growth: { readonly manifests: boolean; readonly automatic: boolean };
   readonly scaleUp: { readonly claims: boolean; readonly settings: boolean };
   readonly prometheus: PrometheusServers;

@@ -19,7 +19,7 @@ export const podFinalizer = cause({
     const journal = `perdure-change-${subject.name.replace(/-\d+$/, '')}`;
     const resume = fix(
       'a Perdure command is exchanging its volumes; if that is no longer running, look it up and run it again',
-      kubectl(namespace, 'get', 'configmap', journal, '-o', 'jsonpath={.data.state}'),
+      kubectl(namespace, 'get', 'configmap', journal, '-o', 'jsonpath={.data}'),
     );
     return {
       severity: 'blocks',

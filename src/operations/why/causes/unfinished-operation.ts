@@ -28,7 +28,7 @@ const fixesFor = ({ kind, journal, command }: Operation, namespace: string): rea
             )
           : fix(
               'look the command up, and run it again',
-              kubectl(namespace, 'get', 'configmap', journal, '-o', 'jsonpath={.data.state}'),
+              kubectl(namespace, 'get', 'configmap', journal, '-o', 'jsonpath={.data}'),
             ),
       ];
 

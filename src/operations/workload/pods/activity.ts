@@ -16,9 +16,9 @@ export interface Activity {
   readonly written: number;
 }
 
-export const SAMPLE_MS = 15_000;
+export const SAMPLE_MS = 5000;
 /** More than an idle server or a polling script does between two samples. */
-const LEAST: Task = { ticks: 30, bytes: 64 * 1024, waits: 500 };
+const LEAST: Task = { ticks: 10, bytes: 24 * 1024, waits: 170 };
 const COUNTERS = ['ticks', 'bytes', 'waits'] as const;
 
 export const activityCommand = (mounts: readonly string[]): readonly string[] => [

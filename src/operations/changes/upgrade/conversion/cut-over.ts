@@ -2,15 +2,16 @@
 // starts the new version on the copy. The old volumes are never written to.
 
 import { rfc3339Micro } from '../../../../base/time.ts';
-import type { KubeObject } from '../../../../schema/object.ts';
 import { OperationError } from '../../../base/context.ts';
-import type { StatefulSet } from '../../../base/observed.ts';
+import type { PersistentVolumeClaim, StatefulSet } from '../../../base/observed.ts';
 import { isMarked } from '../../../custody/created.ts';
 import { bindingOf } from '../../../custody/swap/bindings.ts';
 import { retain } from '../../../custody/swap/rebind.ts';
 import { stopWorkload } from '../../../custody/swap/stop.ts';
 import { newSetId, recordOutgoing, swapVolumes } from '../../../custody/swap/swap.ts';
-import { createSet, parkedName, updateSet, type VolumeSet } from '../../../custody/swap/volume-set.ts';
+import type { WorkloadSet } from '../../../custody/volume-sets/set.ts';
+import { NO_BACKUPS, parkedName } from '../../../custody/volume-sets/set.ts';
+import { createSet, updateSet } from '../../../custody/volume-sets/store.ts';
 import { leadersOf } from '../../../policy/snapshot.ts';
 import { detached, liveVersionOf, nameOf, typed } from '../../../workload/objects.ts';
 import type { Run } from '../../change.ts';
@@ -28,8 +29,8 @@ interface CutOver {
   readonly planned: View;
   readonly conversion: Conversion;
   /** `claims` belong to the primary, in the order of `conversion.volumes`. `emptyClaims` belong to the replicas. */
-  readonly claims: readonly KubeObject[];
-  readonly emptyClaims: readonly KubeObject[];
+  readonly claims: readonly PersistentVolumeClaim[];
+  readonly emptyClaims: readonly PersistentVolumeClaim[];
   readonly room: Room;
   upgraded(set: StatefulSet): StatefulSet;
 }
@@ -59,7 +60,10 @@ export async function cutOver(
     const recordsAfterStop = await watchTenure(run, planned, manager, member);
     const { set, snapshot } = await stillFit(run, planned);
     if (leadersOf(snapshot).join() !== member) throw new OperationError(`${member} is no longer the primary`);
-    let incoming: VolumeSet = {
+    let incoming: WorkloadSet = {
+      ...NO_BACKUPS,
+      kind: 'workload',
+      phase: 'staged',
       namespace,
       id,
       createdAt: rfc3339Micro(context.clock.now()),
@@ -67,10 +71,11 @@ export async function cutOver(
       workload: upgraded(typed(detached(set))),
       templates: conversion.volumes,
       objects: [],
-      isUnused: true,
+      workloadUid: undefined,
+      leaderRecords: [],
       bindings: [...bindings, ...emptyClaims.map((claim) => bindingOf(claim, null))],
     };
-    await journal.save({ cutOver: { id } });
+    await journal.save({ replacement: { kind: 'cut-over', phase: 'preparing', id } });
     await createSet(context, incoming);
     const why = `${conversion.product} ${conversion.from}, before its upgrade to ${conversion.to}`;
     const outgoing = await recordOutgoing(
@@ -94,10 +99,8 @@ export async function cutOver(
       throw startedAgain(run);
     const { checksums, moverImage } = options;
     const byClaim = Object.fromEntries(claims.map((claim, index) => [nameOf(claim), digests[index]!]));
-    await journal.save({
-      phase: 'prepared',
-      cutOver: { id, identity, changedId, copied: { digests: byClaim, checksums, moverImage } },
-    });
+    const copy = { identity, changedId, source: { digests: byClaim, checksums, moverImage } };
+    await journal.save({ replacement: { kind: 'cut-over', phase: 'prepared', id, copy } });
     context.report({ kind: 'waiting', reason: 'swapping the volumes' });
     await swapVolumes(context, { incoming, outgoing });
     if (!(await settleCutOver(run))) throw startedAgain(run);

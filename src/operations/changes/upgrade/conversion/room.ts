@@ -1,7 +1,8 @@
 // A major upgrade takes one or two movers and a converter. A quota may have room for only one beside the members, and a
 // claim may admit only one pod at a time.
-import type { KubeObject } from '../../../../schema/object.ts';
+
 import type { SetFacts } from '../../../base/facts/set-facts.ts';
+import type { PersistentVolumeClaim } from '../../../base/observed.ts';
 import { quotasIn, whyPodsExceed } from '../../../custody/quota.ts';
 import type { Movers } from '../../../movers/mover.ts';
 import { exceedsQuota } from '../../../workload/pods/admit.ts';
@@ -26,7 +27,7 @@ export async function roomFor(
   run: Run,
   movers: Movers,
   { set, namespace, members }: SetFacts,
-  { present, claims }: Readonly<Record<'present' | 'claims', readonly KubeObject[]>>,
+  { present, claims }: Readonly<Record<'present' | 'claims', readonly PersistentVolumeClaim[]>>,
   conversion: Conversion,
 ): Promise<Room> {
   const { context } = run;

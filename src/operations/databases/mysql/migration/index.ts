@@ -18,6 +18,10 @@ const ACTIVE_PLUGINS = `SELECT plugin_name FROM information_schema.plugins WHERE
 /** These come with the data, and the empty server has none of them. */
 const INSTALLED_PLUGINS = 'SELECT name FROM mysql.plugin';
 
+/** Only a rehearsal's copy gets this. The new manifests may run its events, which would change the data that is compared. */
+const DISABLE_EVENTS = String.raw`statements=$(sql --raw -e "SELECT CONCAT('ALTER EVENT ', CHAR(96), REPLACE(event_schema, CHAR(96), CHAR(96, 96)), CHAR(96, 46, 96), REPLACE(event_name, CHAR(96), CHAR(96, 96)), CHAR(96), ' DISABLE;') FROM information_schema.events WHERE status = 'ENABLED'")
+printf '%s\n' "$statements" | sql`;
+
 /** The accounts whose authentication plugin works in the source, and is off in the new server. */
 async function lockedAccounts(
   flavor: Flavor,
@@ -45,7 +49,7 @@ export const migrationFor = (flavor: Flavor): MigrationDriver => ({
   logIn: (user, address) => shell([assign('flavor', flavor), logIn], user, address),
   contents: inServer(
     flavor,
-    [String.raw`row() { printf 'holds\ttable %s\t%s %s\n' "$1" "$2" "$5"; }`, count],
+    [DISABLE_EVENTS, String.raw`row() { printf 'holds\ttable %s\t%s %s\n' "$1" "$2" "$5"; }`, count],
     '',
     'true',
   ),
@@ -59,5 +63,6 @@ export const migrationFor = (flavor: Flavor): MigrationDriver => ({
       finish: [inServer(flavor, [finish], directory, isUpgrade && flavor === 'mariadb' ? 'upgrade' : '')],
     };
   },
+  whyNoLog: (settings) => (settings.get('log_bin') === 'OFF' ? 'log_bin is off' : undefined),
   whyNoReplicas: 'an empty replica gets only what the binary logs still have',
 });

@@ -12,6 +12,9 @@ where context <> 'internal' and source not in ('client', 'global', 'user', 'data
   and name !~ '_(file|keyfile|directory|directories|conninfo|command|buffers)$|^(lc_|ssl_|log_(file|timezone)|max_stack_depth|application_name)' or name = 'shared_buffers';
 select 'setting', 'pg_hba.conf', string_agg(concat_ws(' ', type, array_to_string(database, ','), array_to_string(user_name, ','), address, auth_method), '; ')
 from pg_hba_file_rules where type <> 'local';
+select 'detail', 'host rules', coalesce(json_agg(json_build_object('type', type, 'database', database, 'user_name', user_name,
+  'address', address, 'netmask', netmask, 'auth_method', auth_method)), '[]')
+from pg_hba_file_rules where type <> 'local' and error is null;
 select 'needs', 'ssl', 'on' where current_setting('ssl')::bool and exists (select from pg_stat_ssl join pg_stat_activity using (pid)
   where ssl and pid <> pg_backend_pid() and backend_type = 'client backend');
 select distinct 'needs', 'wal_level', 'logical' from pg_replication_slots where slot_type = 'logical' and not temporary;

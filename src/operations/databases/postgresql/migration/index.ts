@@ -1,4 +1,5 @@
 import { WORKERS } from '../../background-work.ts';
+import type { Description } from '../../migration-driver.ts';
 import {
   type Adoption,
   type DescribedServer,
@@ -19,6 +20,8 @@ import describeDatabase from './describe-database.sql?raw' with { type: 'text' }
 import describeServer from './describe-server.sql?raw' with { type: 'text' };
 import { CONTENTS_SQL, postgresqlDump } from './dump.ts';
 import finish from './finish.sh?raw' with { type: 'text' };
+import type { HostRule } from './host-rules.ts';
+import { whyMoreOpen } from './host-rules.ts';
 import logIn from './log-in.sh?raw' with { type: 'text' };
 
 /** The answer to configuration.sql. */
@@ -33,6 +36,7 @@ interface Configuration {
 const QUIETLY = 'PGOPTIONS=-c client_min_messages=error -c synchronous_commit=local';
 
 const majorOf = ({ description }: DescribedServer): string => /\d+/.exec(description.version)?.[0] ?? '';
+const hostRulesIn = ({ detail }: Description): readonly HostRule[] => JSON.parse(detail.get('host rules') ?? '[]');
 const withoutComments = (text: string): string => text.replace(/^\s*#.*\n?/gm, '');
 
 async function adoption(from: DescribedServer, to: DescribedServer, copy: string): Promise<Adoption> {
@@ -89,6 +93,8 @@ export const postgresqlMigration: MigrationDriver = {
   logIn: (user, address) => shell([logIn], user, address),
   contents: inEachDatabase(`select current_database() as label, 'derived' as of_extension \\gset\n${CONTENTS_SQL}`),
   adoption,
+  whyMoreOpen: (from, to) => whyMoreOpen(hostRulesIn(from), hostRulesIn(to)),
+  whyNoLog: (settings) => (settings.get('wal_level') === 'minimal' ? 'wal_level is minimal' : undefined),
   setsUpReplica: /pg_basebackup|primary_conninfo|replication_mode|(master|primary)_host/i,
   sharedPositions: psql(`select 'subscription ' || subname from pg_subscription
     union all select 'replication slot ' || slot_name from pg_replication_slots where slot_type = 'logical' and not temporary`),

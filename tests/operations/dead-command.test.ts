@@ -1,0 +1,85 @@
+// The operator brings back a member that a killed command has left down.
+import { expect, it } from 'vitest';
+import { InformerFactory } from '../../src/client/informer-factory.ts';
+import { DATA_POLICIES } from '../../src/operations/base/data-policy.ts';
+import { WATCHED_ANNOTATION } from '../../src/operations/base/watched-journal.ts';
+import { move, restore, upgrade } from '../../src/operations/index.ts';
+import { startRecovery } from '../../src/operations/recovery/controller.ts';
+import { backUp } from '../sequences/commands.ts';
+import { Process } from '../sequences/process.ts';
+import { Scene } from '../sequences/scene.ts';
+
+const DB = { namespace: 'default', name: 'db', timeoutMs: 60_000 };
+const POLICIES = { ...DATA_POLICIES, namespace: 'default' };
+const COMMANDS = {
+  move: () => (context) => move({ ...DB, storageClass: 'cheap' }, context),
+  upgrade: () => (context) => upgrade({ ...DB, image: 'postgres:17.1', store: false }, context),
+  restore: (scene) => (context) =>
+    restore({ namespace: 'default', backup: { store: scene.store, name: 'db' }, inPlace: true }, context),
+};
+
+async function within(test) {
+  const scene = await Scene.start(2, { engine: 'postgresql', replicas: 1, hasPolicy: true });
+  const { clock, client } = scene.world;
+  const informers = new InformerFactory(client, clock);
+  const errors = [];
+  let stop = () => {};
+  const startOperator = () =>
+    new Process(scene, { command: 'restore' }).run(async (context) => {
+      stop = startRecovery({ client: context.client, informers, clock, onError: (_, error) => errors.push(error) });
+      await informers.informer(DATA_POLICIES).start();
+    });
+  const run = (command, killedAfter = /^$/) =>
+    new Process(scene, { command }, (_, process, write) => void (killedAfter.test(write) && process.kill())).run(
+      COMMANDS[command](scene),
+    );
+  const play = async () => {
+    await scene.install();
+    await new Process(scene, { command: 'backup' }).run(backUp(scene));
+    await test({ scene, run, startOperator });
+    expect(errors).toEqual([]);
+  };
+  await clock.settle(play()).finally(() => {
+    stop();
+    informers.stop();
+    scene.stop();
+  });
+}
+
+const isServing = ({ database }) => database.whyDown() === null && !database.isStopping(database.serving);
+const isWatched = ({ database }) =>
+  database.object('perdure.dev/datapolicies', 'db').metadata.annotations?.[WATCHED_ANNOTATION] !== undefined;
+
+it.for([
+  ['move', /createSub pods/],
+  ['move', /delete persistentvolumeclaims\/data-db-0$/],
+  ['upgrade', /delete statefulsets/],
+  ['restore', /delete persistentvolumeclaims\/data-db-0$/],
+])('brings the database back within a minute if %s dies after %s', ([command, write]) =>
+  within(async ({ scene, run, startOperator }) => {
+    await startOperator();
+    expect((await run(command, write)).status).toBe('killed');
+    expect(await scene.until(() => !isServing(scene), 10_000)).toBe(true);
+    const acknowledged = Math.max(...[...scene.database.volumes.values()].map(({ data }) => data?.rows.length ?? 0));
+    expect(await scene.until(() => isServing(scene), 60_000)).toBe(true);
+    expect(scene.database.serving.data.rows.length).toBeGreaterThanOrEqual(acknowledged);
+    expect(await scene.until(() => !isWatched(scene), 60_000)).toBe(true);
+    expect((await run(command)).status).toBe('completed');
+  }));
+
+it('leaves a journal alone that no command has named on the policy', () =>
+  within(async ({ scene, run, startOperator }) => {
+    await run('move', /createSub pods/);
+    await scene.world.client.patch(POLICIES, 'db', 'merge', { metadata: { annotations: null } });
+    await startOperator();
+    await scene.pass(120_000);
+    expect(scene.isMemberHeld()).toBe(true);
+  }));
+
+it('makes a rerun wait for its recovery', () =>
+  within(async ({ scene, run, startOperator }) => {
+    await startOperator();
+    await run('move', /delete persistentvolumeclaims\/data-db-0$/);
+    await scene.pass(8000);
+    expect((await run('move')).status).toBe('completed');
+  }));
