@@ -4,9 +4,11 @@ import { once } from 'node:events';
 import { buffer, text } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { systemClock } from '../../src/base/clock.ts';
+import { mongodbAccounts } from '../../src/operations/databases/mongodb/accounts/index.ts';
 import { fieldsOf, textOf } from '../../src/operations/databases/mongodb/backup/bson.ts';
 import { inServer } from '../../src/operations/databases/mongodb/backup/scripts.ts';
 import { withRequest } from '../../src/operations/databases/mongodb/client.ts';
+import { shell } from '../../src/operations/databases/shell/script.ts';
 import { ASKING, standIn } from '../../src/operations/databases/stand-in.ts';
 import { has } from '../rig/process.ts';
 import { mongodb } from './values/mongodb.ts';
@@ -67,12 +69,10 @@ describe.skipIf(mongodb.programs().includes(null) || !has('openssl'))('the stand
     const [errors] = await Promise.all([text(child.stderr), once(child, 'close')]);
     throw new Error(errors);
   }
+  const access = { clock: systemClock, signal: new AbortController().signal, exec };
   const outside = (command: readonly string[], values = {}, ...variables: string[]) =>
-    standIn(String(server.run([...ASKING, ...variables, ...command], values)), {
-      clock: systemClock,
-      signal: new AbortController().signal,
-      exec,
-    });
+    standIn(String(server.run([...ASKING, ...variables, ...command], values)), access);
+  const observe = withRequest('observe', [{ pod: 'db-0' }]);
 
   beforeAll(async () => {
     server = await Server.create(secured);
@@ -92,9 +92,8 @@ describe.skipIf(mongodb.programs().includes(null) || !has('openssl'))('the stand
   });
 
   it('observes the same as mongosh', async () => {
-    const command = withRequest('observe', [{ pod: 'db-0' }]);
-    const [{ service: _, ...expected }] = JSON.parse(String(server.run(command)));
-    expect(JSON.parse(await text(outside(command)))).toMatchObject([{ ...expected, state: 'PRIMARY' }]);
+    const [{ service: _, ...expected }] = JSON.parse(String(server.run(observe)));
+    expect(JSON.parse(await text(outside(observe)))).toMatchObject([{ ...expected, state: 'PRIMARY' }]);
   });
 
   it('logs in with either mechanism, and rejects a wrong password or certificate', async () => {
@@ -104,10 +103,27 @@ describe.skipIf(mongodb.programs().includes(null) || !has('openssl'))('the stand
     await expect(survey('PERDURE_TLS_CA=other.pem')).rejects.toThrow('verify');
   });
 
-  it('runs no code that a container names', async () => {
-    await expect(text(standIn('task=constructor', { signal: new AbortController().signal }))).rejects.toThrow(
-      'not understood',
+  it('logs in with the key file, as on a shard', async () => {
+    const request = `${server.run([...ASKING, ...observe])}PERDURE_PASSWORD=\0PERDURE_KEY_FILE=key\0key=secretsecret`;
+    expect(JSON.parse(await text(standIn(request, access)))).toMatchObject([{ state: 'PRIMARY', usesKey: true }]);
+  });
+
+  it('changes the configuration of the replica set, and a password', async () => {
+    const configuration = async () => JSON.parse(await text(outside(observe)))[0].config;
+    const before = await configuration();
+    const after = { ...before, version: before.version + 1, members: [{ ...before.members[0], priority: 2.5 }] };
+    await text(
+      outside(withRequest('commands', [{ host: before.members[0].host, command: { replSetReconfig: after } }])),
     );
+    expect(await configuration()).toEqual(after);
+    const account = (verb: string) =>
+      text(outside(shell(mongodbAccounts.scripts), {}, `verb=${verb}`, 'account=old', 'old=old', 'new=new'));
+    await account('add');
+    expect(await account('try')).toMatch(/^login rejected accepted$/m);
+  });
+
+  it('runs no code that a container names', async () => {
+    await expect(text(standIn('task=constructor', access))).rejects.toThrow('not understood');
   });
 
   it('writes an archive that mongorestore loads, with the writes during the copy', async () => {

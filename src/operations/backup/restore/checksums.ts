@@ -18,6 +18,7 @@ function filesOf({ stored, pieces, target }: Planned): readonly Input[] {
   return [
     ...(hasData ? [stored, ...pieces] : []).map(dataIn),
     ...(hasData ? (backup.status.files ?? []) : []).map((file) => ({ of: stored, file })),
+    ...(backup.status.volatile ? [{ of: stored, file: backup.status.volatile.file }] : []),
     ...target.volumes.flatMap(({ saved: { archive } }) => (archive ? { of: stored, file: archive } : [])),
   ];
 }
