@@ -110,11 +110,14 @@ describe.for([
     await expectAllBut(keyIn(3));
   });
 
-  it('holds if a slot has lost its keys while clients delete others', async () => {
+  it('holds if a slot has lost its keys with its marker, and puts them back on request', async () => {
     await move(12);
     const lost = await cluster.cli(TARGET, 'CLUSTER GETKEYSINSLOT 4 100');
     await cluster.cli(TARGET, `DEL ${lost.replaceAll('\n', '\nDEL ')}`);
     expect((await heal()).at(-1)).toBe('MovedKeysMissing');
+    writeFileSync(inCopy('put-back'), '');
+    await heal();
+    await expectAllBut();
   });
 
   it('gives the target the slots that it has forgotten', async () => {
