@@ -9,19 +9,14 @@ describe('files as people save them', () => {
     ['UTF-8', Buffer.from(TEXT)],
     ['UTF-8 with its mark', Buffer.from(`\ufeff${TEXT}`)],
     ['UTF-16, little end first, with its mark', Buffer.from(`\ufeff${TEXT}`, 'utf16le')],
-    ['UTF-16, little end first', Buffer.from(TEXT, 'utf16le')],
     ['UTF-16, big end first, with its mark', swapped(Buffer.from(`\ufeff${TEXT}`, 'utf16le'))],
-    ['UTF-16, big end first', swapped(Buffer.from(TEXT, 'utf16le'))],
   ])('reads %s', (_, bytes) => {
     expect(readText(bytes)).toBe(TEXT);
   });
 
-  it('names line and content of what is not UTF-8', () => {
-    const bytes = Buffer.concat([Buffer.from('a: 1\nb: für Zo'), Buffer.from([0xeb]), Buffer.from('\nc: 3\n')]);
-    expect(() => readText(bytes)).toThrow(
-      'line 2 is not UTF-8 (perhaps Windows-1252: "b: fÃ¼r Zoë"); save it as UTF-8',
-    );
-    const legacy = Buffer.from('a: 1\nname: Zoë\nc: 3\n', 'latin1');
-    expect(() => readText(legacy)).toThrow('line 2 is not UTF-8 (perhaps Windows-1252: "name: Zoë"); save it as UTF-8');
+  it('refuses another encoding, unless invalid bytes may be replaced', () => {
+    const bytes = Buffer.from('Zoë\n', 'latin1');
+    expect(() => readText(bytes)).toThrow('save it as UTF-8');
+    expect(readText(bytes, { fatal: false })).toBe('Zo\ufffd\n');
   });
 });

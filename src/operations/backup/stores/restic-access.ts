@@ -3,6 +3,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { promisify } from 'node:util';
 import type { Environment } from '../../../client/http-proxy-url.ts';
+import { readText } from '../../../client/manifests/read-text.ts';
 import { OperationError } from '../../base/context.ts';
 import type { MoverAccess } from '../../movers/mover.ts';
 import { INSTANCE_CREDENTIALS } from './clouds.ts';
@@ -108,9 +109,8 @@ export async function passwordIn(env: Environment = process.env): Promise<string
   const { RESTIC_PASSWORD_COMMAND: command, RESTIC_PASSWORD_FILE: file } = env;
   if (command) return (await promisify(exec)(command, { env })).stdout.trim();
   if (!file) return env.RESTIC_PASSWORD ?? '';
-  const bytes = readFileSync(file);
-  const encoding = { fffe: 'utf-16le', feff: 'utf-16be' }[bytes.toString('hex', 0, 2)] ?? 'utf-8';
-  return new TextDecoder(encoding).decode(bytes).trim();
+  // A password file may have random bytes.
+  return readText(readFileSync(file), { fatal: false }).trim();
 }
 
 /**
