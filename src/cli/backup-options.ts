@@ -1,7 +1,8 @@
 // Options and helpers that `backup` and `restore` share.
+
 import { writeFileSync } from 'node:fs';
 import { type Command, Option } from 'commander';
-import { parseGoDuration } from '../base/time.ts';
+import { durationMs } from '../base/duration.ts';
 import type { RunReport } from '../operations/base/backup-schedule.ts';
 import { foundHarms } from './harms.ts';
 import { UserError } from './output.ts';
@@ -22,7 +23,8 @@ export interface SharedOptions {
 export const durationOf =
   (flag: string) =>
   (text: string): number => {
-    if (/^(\d+(\.\d+)?[hms])+$/.test(text)) return parseGoDuration(text);
+    const ms = durationMs(text);
+    if (!Number.isNaN(ms)) return ms;
     throw new UserError(`${flag} must be a duration such as 90s or 5m, not "${text}".`);
   };
 

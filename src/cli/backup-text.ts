@@ -1,4 +1,5 @@
 import { existsSync } from 'node:fs';
+import { bytesText } from '../base/bytes.ts';
 import { type Consistency, scopeOf, storedBytes } from '../operations/backup/format.ts';
 import { RETENTION_REASONS } from '../operations/backup/retention/messages.ts';
 import { counted, shellQuote } from '../operations/base/text.ts';
@@ -12,7 +13,6 @@ import type {
   RestoreResult,
   RetentionPlan,
 } from '../operations/index.ts';
-import { humanBytes } from './progress-display.ts';
 
 const MAX_OMISSIONS = 20;
 
@@ -114,7 +114,7 @@ export function listLines(store: string, backups: readonly ListedBackup[]): read
       const state = shrunkSince ? `${backup.state} (shrunk)` : backup.state;
       const log = logBrokenAt ? `${logUntil} (then broken)`.trim() : logUntil;
       return [
-        ...[metadata.name, metadata.namespace, spec.method ?? spec.profile, humanBytes(storedBytes(backup)), state],
+        ...[metadata.name, metadata.namespace, spec.method ?? spec.profile, bytesText(storedBytes(backup)), state],
         ...[String(status.inventory?.notSaved.length ?? 'unknown'), log, status.consistency ?? ''],
       ];
     }),

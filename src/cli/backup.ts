@@ -1,8 +1,9 @@
 import { type Command, Option } from 'commander';
+import { durationMs } from '../base/duration.ts';
 import { parsedObject } from '../base/json.ts';
 import { retentionWarnings } from '../operations/backup/retention/messages.ts';
 import { BUCKET_FORMS } from '../operations/backup/stores/clouds.ts';
-import { durationMs, type RunReport } from '../operations/base/backup-schedule.ts';
+import type { RunReport } from '../operations/base/backup-schedule.ts';
 import type { BackupOptions, BackupResult, BackupStore, OperationContext } from '../operations/index.ts';
 import { MAX_MESSAGE_LENGTH, reporting, type SharedOptions, withSharedOptions } from './backup-options.ts';
 import { withAccept, withCommon } from './common.ts';

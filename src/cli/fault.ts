@@ -1,9 +1,9 @@
 import { type Command, Option } from 'commander';
-import { parseGoDuration } from '../base/time.ts';
 import { describeFault } from '../cluster/faults/describe.ts';
 import type { Evidence, Fault, Faults, FaultTarget } from '../cluster/faults/fault.ts';
 import { connectFaults } from '../cluster/faults/remote.ts';
 import { FAULT_KINDS, validFault } from '../cluster/faults/validate.ts';
+import { durationOf } from './backup-options.ts';
 import { type CommonOptions, dataDirectory, requireRunning, withCommon } from './common.ts';
 import { type Output, type OutputFormat, outputFor, UserError } from './output.ts';
 
@@ -33,14 +33,6 @@ function targetOf(words: readonly string[], namespace: string): FaultTarget {
   return kind === 'node' ? { nodes: names } : { zones: names };
 }
 
-function milliseconds(text: string): number {
-  try {
-    return parseGoDuration(text);
-  } catch {
-    throw new UserError(`--delay must be a duration such as 50ms, not "${text}".`);
-  }
-}
-
 function faultOf(kind: string, targets: readonly string[], options: InjectOptions): Fault {
   const { namespace, from, direction, container, iops, percent, delay } = options;
   if (kind === 'delay' && delay === undefined) throw new UserError('delay needs --delay, such as --delay 50ms.');
@@ -49,7 +41,7 @@ function faultOf(kind: string, targets: readonly string[], options: InjectOption
     from: from && targetOf(from, namespace),
     iops: iops && Number(iops),
     percent: percent && Number(percent),
-    delayMs: delay && milliseconds(delay),
+    delayMs: delay && durationOf('--delay')(delay),
   });
 }
 

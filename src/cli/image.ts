@@ -1,18 +1,12 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Command } from 'commander';
+import { bytesText } from '../base/bytes.ts';
 import type { DataDirectory } from '../cluster/data-directory.ts';
 import type { StoredImage } from '../node/images/store/image.ts';
 import type { ImageStore } from '../node/images/store/image-store.ts';
 import { type CommonOptions, dataDirectory, withCommon } from './common.ts';
 import { type Output, outputFor, UserError } from './output.ts';
-
-const sizeOf = (bytes: number): string =>
-  bytes < 1e6
-    ? `${(bytes / 1e3).toFixed(1)} kB`
-    : bytes < 1e9
-      ? `${(bytes / 1e6).toFixed(1)} MB`
-      : `${(bytes / 1e9).toFixed(2)} GB`;
 
 async function storeOf(directory: DataDirectory) {
   const { imageStoreOf } = await import('../cluster/image-store.ts');
@@ -34,7 +28,7 @@ async function add(
     const images = await read(store, file === '-' ? null : file, spool);
     await store.settled();
     for (const image of images)
-      output.step(`Loaded ${image.name} (${sizeOf(image.sizeBytes)})`, performance.now() - started);
+      output.step(`Loaded ${image.name} (${bytesText(image.sizeBytes)})`, performance.now() - started);
     output.result({ images: images.map(shown) });
   } catch (error) {
     throw new UserError(`cannot load ${file === '-' ? 'standard input' : file}: ${(error as Error).message}`);
@@ -81,7 +75,7 @@ async function list(directory: DataDirectory, output: Output): Promise<void> {
   if (images.length === 0) output.line('No images. Add one with: perdure image load FILE');
   const width = Math.max(0, ...images.map(({ name }) => name.length));
   for (const { name, id, sizeBytes } of images)
-    output.line(`${name.padEnd(width)}  ${id.slice(7, 19)}  ${sizeOf(sizeBytes)}`);
+    output.line(`${name.padEnd(width)}  ${id.slice(7, 19)}  ${bytesText(sizeBytes)}`);
   output.result({ images: images.map(shown) });
 }
 
@@ -98,7 +92,7 @@ async function remove(directory: DataDirectory, output: Output, names: readonly 
     return named.name;
   });
   const freed = await store.remove(found);
-  output.step(`Removed ${found.join(', ')}; freed ${sizeOf(freed)}`, performance.now() - started);
+  output.step(`Removed ${found.join(', ')}; freed ${bytesText(freed)}`, performance.now() - started);
   output.result({ removed: found, freedBytes: freed });
 }
 
@@ -108,7 +102,7 @@ async function prune(directory: DataDirectory, output: Output): Promise<void> {
   const names = store.unused().map(({ name }) => name);
   const freed = await store.remove(names);
   const what = names.length === 0 ? 'No unused images' : `Removed ${names.join(', ')}`;
-  output.step(`${what}; freed ${sizeOf(freed)}`, performance.now() - started);
+  output.step(`${what}; freed ${bytesText(freed)}`, performance.now() - started);
   output.result({ removed: names, freedBytes: freed });
 }
 

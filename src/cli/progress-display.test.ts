@@ -16,13 +16,13 @@ async function shown(columns: number | null): Promise<string> {
 }
 
 it('names each step once in a log', async () => {
-  const status = '  50.0 MiB of 1.0 GiB, 5.0 MiB/s (10s)';
+  const status = '  50 MiB of 1 GiB, 5 MiB/s (10s)';
   expect((await shown(null)).split('\n')).toEqual(['load', status, '! table ?[2Jx', status, '']);
 });
 
 it('redraws one line on a terminal, within its width', async () => {
   const [first] = (await shown(20)).split('\n');
-  expect(first!.split('\r\u001b[K').slice(1, 4)).toEqual(['load', 'load: 50.0 MiB of 1', 'load: 50.0 MiB of 1']);
+  expect(first!.split('\r\u001b[K').slice(1, 4)).toEqual(['load', 'load: 50 MiB of 1 G', 'load: 50 MiB of 1 G']);
 });
 
 it('leaves a wait out of the rate', async () => {
@@ -33,7 +33,7 @@ it('leaves a wait out of the rate', async () => {
   display.show({ kind: 'waiting', reason: 'copying' });
   display.show({ kind: 'bytes', bytes: 2 ** 21 });
   await clock.advance(2000);
-  expect(lines.at(-1)).toBe('  2.0 MiB, 1.0 MiB/s (10s)\n');
+  expect(lines.at(-1)).toBe('  2 MiB, 1 MiB/s (10s)\n');
 });
 
 function brief(columns: number | null) {

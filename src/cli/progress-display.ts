@@ -1,3 +1,4 @@
+import { bytesText } from '../base/bytes.ts';
 import type { Clock, Timer } from '../base/clock.ts';
 import { humanDuration } from '../base/time.ts';
 import type { Progress } from '../operations/base/context.ts';
@@ -5,12 +6,6 @@ import { printable } from './output.ts';
 
 const TERMINAL_MS = 200;
 const LOG_MS = 10_000;
-const UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];
-
-export function humanBytes(bytes: number): string {
-  const power = Math.min(UNITS.length - 1, Math.floor(Math.log2(Math.max(1, bytes)) / 10));
-  return `${(bytes / 1024 ** power).toFixed(power === 0 ? 0 : 1)} ${UNITS[power]}`;
-}
 
 /**
  * Shows progress. On a terminal, each step has one line that is redrawn while it runs. In a log, a plain line is
@@ -93,9 +88,9 @@ export class ProgressDisplay {
     if (latest?.kind === 'waiting') return latest.reason;
     if (latest?.kind !== 'bytes') return '';
     const { bytes, totalBytes = 0 } = latest;
-    const total = totalBytes > bytes ? ` of ${humanBytes(totalBytes)}` : '';
+    const total = totalBytes > bytes ? ` of ${bytesText(totalBytes)}` : '';
     const rate = (bytes * 1000) / Math.max(1, this.#clock.monotonic() - this.#transferBegan);
-    return `${humanBytes(bytes)}${total}, ${humanBytes(rate)}/s`;
+    return `${bytesText(bytes)}${total}, ${bytesText(rate)}/s`;
   }
 
   #status(): string {

@@ -1,15 +1,14 @@
 // Options that `simulate` and `drill` share.
+
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { InvalidArgumentError, Option } from 'commander';
-import { parseGoDuration } from '../base/time.ts';
+import { secondsOrDurationMs } from '../base/duration.ts';
 import { UserError } from './output.ts';
 
 export function duration(text: string): number {
-  try {
-    return parseGoDuration(/^\d+(\.\d+)?$/.test(text) ? `${text}s` : text);
-  } catch {
-    throw new InvalidArgumentError('Expected a duration, such as 30s or 5m.');
-  }
+  const ms = secondsOrDurationMs(text);
+  if (Number.isNaN(ms)) throw new InvalidArgumentError('Expected a duration, such as 30s or 5m.');
+  return ms;
 }
 
 export function count(min: number, max: number): (text: string) => number {

@@ -2,7 +2,7 @@ import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { Command, Option } from 'commander';
 import type { VolumeLayout } from '../api/shared/volume-layout.ts';
-import { parseGoDuration } from '../base/time.ts';
+import { durationMs } from '../base/duration.ts';
 import { CLOUD_PROVISIONERS } from '../cluster/cloud-provisioners.ts';
 import { type ClusterOptions, DEFAULT_OPTIONS, type NetworkMode, type RuntimeName } from '../cluster/options.ts';
 import { isRoot } from '../host/platform.ts';
@@ -54,12 +54,9 @@ function wholeNumber(name: string, text: string, min: number, max: number): numb
   return value;
 }
 
-/** Parses a Go duration of whole seconds, such as 50s, into milliseconds. */
+/** Parses a duration of whole seconds, such as 50s, into milliseconds. */
 function seconds(name: string, text: string, min: number, max: number): number {
-  let ms = Number.NaN;
-  try {
-    ms = parseGoDuration(text);
-  } catch {}
+  const ms = durationMs(text);
   if (ms % 1000 !== 0 || ms < min * 1000 || ms > max * 1000)
     throw new UserError(
       `--${name} must be a duration in whole seconds from ${min}s to ${max}s, such as 50s or 1m30s, not "${text}".`,
@@ -109,7 +106,7 @@ export const DEFAULT_TIMEOUT = '10m';
 
 /** How long `--wait` waits, in milliseconds; 0 means no limit. */
 export function waitLimit({ timeout = DEFAULT_TIMEOUT }: Pick<UpOptions, 'timeout'>): number {
-  return timeout === '0' ? 0 : seconds('timeout', timeout, 0, 7 * 86_400);
+  return seconds('timeout', timeout, 0, 7 * 86_400);
 }
 
 /** The options of `up` that take effect even if the cluster is already running. */

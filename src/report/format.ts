@@ -1,3 +1,4 @@
+import { bytesText } from '../base/bytes.ts';
 import type { LaneState, Timeline } from './model.ts';
 
 const two = (value: number): string => String(value).padStart(2, '0');
@@ -24,14 +25,9 @@ export const STATE_TEXT: Readonly<Record<LaneState, string>> = {
   unknown: 'state unknown',
 };
 
-const BYTE_UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'];
-
 /** Formats bytes like `34 MiB`, and any other amount as the number followed by its unit. */
 export function amountText(value: number, unit = 'bytes'): string {
-  if (unit !== 'bytes') return `${value.toLocaleString('en-US')} ${unit}`;
-  const power = Math.min(Math.floor(Math.log2(Math.max(1, value)) / 10), BYTE_UNITS.length - 1);
-  const scaled = value / 1024 ** power;
-  return `${scaled < 10 ? Number(scaled.toFixed(1)) : Math.round(scaled)} ${BYTE_UNITS[power]}`;
+  return unit === 'bytes' ? bytesText(value) : `${value.toLocaleString('en-US')} ${unit}`;
 }
 
 const MONTHS = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec'];

@@ -194,14 +194,5 @@ export function covers(schedule: BackupSchedule, { metadata }: Pick<KubeObject, 
   }
 }
 
-const UNITS_MS: Readonly<Record<string, number>> = { s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000, w: 604_800_000 };
-export const DURATION_PATTERN = '^([0-9]{1,6}[smhdw])+$';
-
-/** Parses a duration such as `90s`, `1h30m` or `30d` into milliseconds. Returns NaN if the text is malformed. */
-export function durationMs(text: string): number {
-  if (!new RegExp(DURATION_PATTERN).test(text)) return Number.NaN;
-  return [...text.matchAll(/(\d+)(\w)/g)].reduce((sum, [, count, unit]) => sum + Number(count) * UNITS_MS[unit!]!, 0);
-}
-
 /** On a workload that was restored without the schedule that it had. The value is its UID, so a copy does not count. */
 export const UNPROTECTED_ANNOTATION = 'perdure.dev/unprotected';

@@ -1,9 +1,9 @@
 // When the evidence in a BackupSchedule's status expires. `why` and `check` compute this too, because a status that no
 // operator updates keeps its conditions.
 
+import { durationMs } from '../../base/duration.ts';
 import { parseTime } from '../../base/time.ts';
 import type { BackupSchedule, ScheduleStatus, Task } from './backup-schedule.ts';
-import { durationMs } from './backup-schedule.ts';
 import { timeAfter } from './schedule-times.ts';
 
 const NEVER = Number.POSITIVE_INFINITY;

@@ -1,4 +1,4 @@
-import { DURATION_PATTERN } from '../base/backup-schedule.ts';
+import { DURATION_PATTERN } from '../../base/duration.ts';
 import {
   ANY_FIELDS,
   crd,

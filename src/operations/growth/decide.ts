@@ -1,5 +1,6 @@
 // Decides the next step in growing one StatefulSet's volumes. No step shrinks a volume, moves data or restarts a pod.
 
+import { bytesText } from '../../base/bytes.ts';
 import { compareQuantity, formatQuantity, quantityOf, quantityValue } from '../../base/quantity.ts';
 import { parseTime } from '../../base/time.ts';
 import type { KubeObject } from '../../schema/object.ts';
@@ -9,7 +10,6 @@ import type { Reason } from '../base/reason.ts';
 import { whyNotReplaceable } from '../changes/set/replace.ts';
 import { capacityOf } from '../changes/volumes/grow.ts';
 import { requestOf } from '../custody/swap/bindings.ts';
-import { bytesText } from '../why/messages.ts';
 import { isClaimOf } from '../workload/claims.ts';
 import { nameOf, typed } from '../workload/objects.ts';
 import { growth } from './reasons.ts';

@@ -1,5 +1,6 @@
+import { durationMs } from '../../base/duration.ts';
 import { humanDuration, rfc3339 } from '../../base/time.ts';
-import { type BackupSchedule, durationMs, type ScheduleStatus, TASKS, type Task } from '../base/backup-schedule.ts';
+import { type BackupSchedule, type ScheduleStatus, TASKS, type Task } from '../base/backup-schedule.ts';
 import { type Readiness, readinessConditions } from '../base/readiness.ts';
 import { dueTimeOf, lateAt, latenessOf, logLateAt, testLateAt } from '../base/schedule-lateness.ts';
 import { type Dependencies, whyNotCurrent } from './dependencies.ts';

@@ -1,17 +1,11 @@
+import { durationMs } from '../../base/duration.ts';
 import { fnv32a } from '../../base/hash.ts';
 import { quantityValue } from '../../base/quantity.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { scheduleOwner } from '../backup/retention/owner.ts';
 import { cloudOf } from '../backup/stores/clouds.ts';
 import { partSizes } from '../backup/stores/parts.ts';
-import {
-  type ActiveRun,
-  type BackupSchedule,
-  durationMs,
-  SCHEDULE_LABEL,
-  subjectOf,
-  type Task,
-} from '../base/backup-schedule.ts';
+import { type ActiveRun, type BackupSchedule, SCHEDULE_LABEL, subjectOf, type Task } from '../base/backup-schedule.ts';
 import type { StatefulSet } from '../base/observed.ts';
 import { HARMED } from '../base/warning.ts';
 import { largest } from '../workload/claims.ts';
@@ -79,7 +73,7 @@ export function commandOf(
   const common = ['--report-file=/dev/termination-log', ...option('key-file', encryptionKey && `${KEY_DIRECTORY}/key`)];
   const source = [`--namespace=${metadata.namespace}`, '--', `${kind}/${name}`, store];
   if (task === 'log') return ['perdure', 'backup', ...common, '--log', ...source];
-  const pods = [`--mover-image=${moverImage}`, `--pending-timeout=${durationMs(spec.pendingTimeout ?? '10m') / 1000}s`];
+  const pods = [`--mover-image=${moverImage}`, `--pending-timeout=${spec.pendingTimeout ?? '10m'}`];
   const accepted = (spec.accept ?? []).flatMap((id) => option('accept', id));
   if (task === 'test') {
     const where = test?.namespace === undefined ? '--test' : `--test-in=${test.namespace}`;
@@ -212,7 +206,7 @@ export function jobFor(
     metadata: { name: run.job, labels, ownerReferences: [owner] },
     spec: {
       backoffLimit: task === 'backup' ? 2 : 0,
-      activeDeadlineSeconds: Math.max(1, durationMs(timeout) / 1000),
+      activeDeadlineSeconds: Math.max(1, Math.ceil(durationMs(timeout) / 1000)),
       podReplacementPolicy: 'Failed',
       // A retry would find the stored backup, and succeed without the harm.
       podFailurePolicy: {

@@ -1,9 +1,9 @@
 // Decides when a run that does no work is replaced. Runs may overlap, so the next one need not wait for proof that the
 // pod has ended.
 
+import { durationMs } from '../../base/duration.ts';
 import { parseTime } from '../../base/time.ts';
 import type { BackupSchedule, ScheduleStatus, Task, TaskStatus } from '../base/backup-schedule.ts';
-import { durationMs } from '../base/backup-schedule.ts';
 import { lateAt } from '../base/schedule-lateness.ts';
 
 /** Enough for an autoscaler to add a node. */

@@ -43,13 +43,6 @@ export const sizeAndAge = ({ size, ageMs }: ReturnType<typeof claimSummary>): st
 export const unschedulableText = (p: { readonly count: number; readonly nodes: number }, one: string, many: string) =>
   `cannot be scheduled: ${nodesText(p)} ${plural(p.count, one, many)}`;
 
-/** Formats a number of bytes, for example `12.5Mi`. */
-export function bytesText(bytes: number): string {
-  const units = ['B', 'Ki', 'Mi', 'Gi', 'Ti', 'Pi'];
-  const power = Math.min(units.length - 1, Math.floor(Math.log2(Math.max(1, bytes)) / 10));
-  return `${Number((bytes / 1024 ** power).toFixed(1))}${units[power]}`;
-}
-
 /** Builds the reason for pods that a kubelet evicted or rejected. `last` is the newest of `count` such events. */
 export function removalReason(last: TimedEvent, count: number, world: World, workload?: Subject): Reason {
   const params = {

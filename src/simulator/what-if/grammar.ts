@@ -1,6 +1,6 @@
 // Parses the scenarios of `perdure simulate` and `perdure drill`. The two commands share the syntax, but each passes
 // its own table of valid steps (a `Grammar`).
-import { parseGoDuration } from '../../base/time.ts';
+import { secondsOrDurationMs } from '../../base/duration.ts';
 import { WhatIfError } from './what-if-error.ts';
 
 /** An invalid scenario. The message names the step and the problem. */
@@ -66,8 +66,8 @@ export class StepReader {
   duration(name: string, fallbackMs?: number): number {
     const text = this.optionalText(name);
     if (text === undefined && fallbackMs !== undefined) return fallbackMs;
-    const ms = text === undefined ? null : durationMs(text);
-    if (ms === null || ms < 0)
+    const ms = secondsOrDurationMs(text ?? '');
+    if (Number.isNaN(ms))
       throw new ScenarioError(
         `${this.#where}: "${name}" must be a duration such as 90s or 10m, not ${JSON.stringify(text)}`,
       );
@@ -94,14 +94,6 @@ export class StepReader {
         `${this.#where}: unknown field "${unknown[0]}"; valid fields are ${[...this.#used].join(', ')}`,
       );
     return Object.fromEntries(Object.entries(step).filter(([, value]) => value !== undefined)) as T;
-  }
-}
-
-function durationMs(text: string): number | null {
-  try {
-    return parseGoDuration(/^\d+$/.test(text) ? `${text}s` : text);
-  } catch {
-    return null;
   }
 }
 

@@ -1,3 +1,4 @@
+import { bytesText } from '../../../base/bytes.ts';
 import type { Clock } from '../../../base/clock.ts';
 import { formatGoDuration } from '../../../base/time.ts';
 import type { PullRequest } from '../../runtimes/runtime.ts';
@@ -128,7 +129,6 @@ export class Puller implements Registries {
   #progress({ normalised }: ImageReference, layers: readonly Descriptor[]) {
     const { clock, tell = () => undefined } = this.#options;
     const all = layers.reduce((sum, { size = 0 }) => sum + size, 0);
-    const megabytes = (bytes: number): string => (bytes / 1e6).toFixed(1);
     const began = clock.monotonic();
     let reportedAt = began;
     let got = 0;
@@ -137,12 +137,10 @@ export class Puller implements Registries {
         got += bytes;
         if (clock.monotonic() - reportedAt < PROGRESS_INTERVAL_MS) return;
         reportedAt = clock.monotonic();
-        tell(`Pulling ${normalised}: ${megabytes(got)} of ${megabytes(all)} MB`);
+        tell(`Pulling ${normalised}: ${bytesText(got)} of ${bytesText(all)}`);
       },
       done: () =>
-        tell(
-          `Pulled ${normalised}: ${megabytes(got)} MB in ${formatGoDuration(Math.round(clock.monotonic() - began))}`,
-        ),
+        tell(`Pulled ${normalised}: ${bytesText(got)} in ${formatGoDuration(Math.round(clock.monotonic() - began))}`),
     };
   }
 }

@@ -1,4 +1,4 @@
-import { parseGoDuration } from '../../../base/time.ts';
+import { durationMs } from '../../../base/duration.ts';
 import { type Context, OperationError } from '../../base/context.ts';
 import type { Pod } from '../../base/observed.ts';
 
@@ -30,7 +30,7 @@ function commandOf(text: string, where: string): readonly string[] {
 }
 
 function timeoutOf(text: string, where: string): number {
-  if (/^(\d+(\.\d+)?(h|ms|m|s))+$/.test(text) && parseGoDuration(text) > 0) return parseGoDuration(text);
+  if (durationMs(text) > 0) return durationMs(text);
   throw new OperationError(`${where} must be a duration such as 90s or 5m, not "${text}"`);
 }
 

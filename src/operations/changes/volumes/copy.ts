@@ -2,13 +2,13 @@
 // copying is done by movers, which are helper pods that mount the volumes.
 
 import { PassThrough } from 'node:stream';
+import { bytesText } from '../../../base/bytes.ts';
 import { isWorthAHelper } from '../../backup/direct/choose.ts';
 import { type Context, OperationError } from '../../base/context.ts';
 import { flagFor } from '../../custody/risks.ts';
 import { assign, compact } from '../../databases/shell/script.ts';
 import { lostAndFound, unreadableText } from '../../movers/lost-and-found.ts';
 import type { Mover } from '../../movers/mover.ts';
-import { bytesText } from '../../why/messages.ts';
 import { withProgress } from '../../workload/transfer/progress.ts';
 import CLEAR_XATTRS from './clear-xattrs.pl?raw' with { type: 'text' };
 import SCRIPT from './copy.sh?raw' with { type: 'text' };

@@ -1,9 +1,9 @@
+import { bytesText } from '../../../base/bytes.ts';
 import { quantityValue } from '../../../base/quantity.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import type { Pod } from '../../base/observed.ts';
 import { shell } from '../../databases/shell/script.ts';
 import { memberTransport } from '../../members/index.ts';
-import { bytesText } from '../../why/messages.ts';
 import { nameOf } from '../../workload/objects.ts';
 import { type Run, refuse } from '../change.ts';
 

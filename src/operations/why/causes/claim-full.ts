@@ -1,3 +1,4 @@
+import { bytesText } from '../../../base/bytes.ts';
 import { addQuantity, formatQuantity } from '../../../base/quantity.ts';
 import { cause } from '../../base/cause.ts';
 import { kubectl } from '../../base/commands.ts';
@@ -8,7 +9,6 @@ import type { PersistentVolumeClaim } from '../../base/observed.ts';
 import { type Reason, reason } from '../../base/reason.ts';
 import type { World } from '../../base/world.ts';
 import { describeFix, expansionFix } from '../fixes.ts';
-import { bytesText } from '../messages.ts';
 
 type Shortage = NonNullable<ReturnType<typeof shortageOf>>;
 

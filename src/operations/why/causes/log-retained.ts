@@ -1,3 +1,4 @@
+import { bytesText } from '../../../base/bytes.ts';
 import { cause, type Found } from '../../base/cause.ts';
 import { kubectl } from '../../base/commands.ts';
 import { usersOf } from '../../base/facts/claim-gates.ts';
@@ -11,7 +12,6 @@ import { managedBy } from '../../databases/day-two.ts';
 import type { Slots } from '../../databases/diagnosis.ts';
 import { containerFor } from '../../members/select.ts';
 import { asSet } from '../losses.ts';
-import { bytesText } from '../messages.ts';
 
 /** A replication slot is blamed only if the WAL that it retains takes up at least this share of the volume. */
 const MIN_SHARE = 0.1;

@@ -132,7 +132,7 @@ export const READY_CASES: readonly Case[] = [
     path: ['claims-unhealthy', 'log-retained'],
     state: 'warned',
     reason: 'SlotRetainsLog',
-    says: 'inactive replication slot old of web-0 holds 8Gi of WAL, so a larger volume would fill up too',
+    says: 'inactive replication slot old of web-0 holds 8 GiB of WAL, so a larger volume would fill up too',
     ways: [['pg_drop_replication_slot', 'loses data of slot old']],
   },
   {

@@ -97,7 +97,7 @@ export const SURROUNDING_CASES: readonly Case[] = [
     path: ['claims-unhealthy', 'claim-full'],
     state: 'blocked',
     reason: 'VolumeFull',
-    says: 'volume data-web-2 is full: 0B of 10Gi free',
+    says: 'volume data-web-2 is full: 0 B of 10 GiB free',
     ways: [['perdure resize sts/web --to 20Gi', 'keeps data']],
   },
   {
@@ -116,7 +116,7 @@ export const SURROUNDING_CASES: readonly Case[] = [
     path: ['claims-unhealthy', 'claim-full'],
     state: 'warned',
     reason: 'VolumeNearlyFull',
-    says: 'volume data-web-2 is nearly full: 512Mi of 10Gi free',
+    says: 'volume data-web-2 is nearly full: 512 MiB of 10 GiB free',
   },
   {
     name: 'expanding a claim does not help on a shared file system',
@@ -125,7 +125,7 @@ export const SURROUNDING_CASES: readonly Case[] = [
     path: ['claim-full'],
     state: 'blocked',
     reason: 'VolumeFull',
-    says: 'volume data-web-2 is full: 0B of 500Gi free on a shared file system',
+    says: 'volume data-web-2 is full: 0 B of 500 GiB free on a shared file system',
     never: '20Gi',
   },
   {
