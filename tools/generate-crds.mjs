@@ -1,13 +1,10 @@
-// `npm run generate:crds`: writes the CRDs of src/operations/crds to the examples and the chart, and copies the alert rules to the chart.
+// `npm run generate:crds`: writes the CRDs of src/operations/crds to the chart, and copies the alert rules to the chart.
 import { execFileSync } from 'node:child_process';
 import { copyFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { prepare, root } from './prepare.mjs';
 
 const COPIES = {
-  'examples/data-policy/definition.yaml': ['datapolicies'],
-  'examples/data-profile/definition.yaml': ['dataprofiles'],
-  'examples/backups/definitions.yaml': ['backups', 'restores', 'backupschedules'],
   'charts/perdure-operator/definitions/backup.yaml': ['backups'],
   'charts/perdure-operator/definitions/restore.yaml': ['restores'],
   'charts/perdure-operator/definitions/backup-schedule.yaml': ['backupschedules'],

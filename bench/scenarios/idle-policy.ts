@@ -25,7 +25,8 @@ async function idleCost({ name, spec }: (typeof CASES)[number], { pid }: Server,
   await pause(SETTLE_MS);
   const without = usage(pid);
   const policy = { apiVersion: 'perdure.dev/v1alpha1', kind: 'DataPolicy', metadata: { name: 'ledger-store' }, spec };
-  if (spec !== null) apply(dataDir, ['examples/data-policy/definition.yaml', '-'], JSON.stringify(policy));
+  if (spec !== null)
+    apply(dataDir, ['charts/perdure-operator/definitions/data-policy.yaml', '-'], JSON.stringify(policy));
   await pause(SETTLE_MS);
   const before = usage(pid);
   let rssMiB = 0;

@@ -173,7 +173,7 @@ it.for(SUBJECTS)('restores the data of a $name, and not its old passwords', asyn
     objects.find(({ kind }) => kind === 'StatefulSet').spec.template.spec.containers[0].args.push('--event-scheduler');
   objects.find(({ kind }) => kind === 'StatefulSet').spec.replicas = replicas;
   await kube.ok(['create', 'namespace', 'shop']);
-  await kube.ok(['apply', '-f', join(root, 'examples/data-policy/definition.yaml')]);
+  await kube.ok(['apply', '-f', join(root, 'charts/perdure-operator/definitions/data-policy.yaml')]);
   await kube.ok(['apply', '-f', '-'], { input: manifestOf(objects) });
   await kube.ok(['wait', `sts/${name}`, `--for=jsonpath={.status.readyReplicas}=${replicas}`, '--timeout=300s']);
   await retry('it takes a write', () => write(kube), 300_000);

@@ -80,7 +80,7 @@ describe.skipIf(!binaries || helms.length === 0)(
     beforeAll(async () => {
       cluster = await startBareUpstream(binaries!);
       // As after trying the operator without an installation.
-      await kubectl('apply', '-f', join(root, 'examples', 'data-policy', 'definition.yaml'));
+      await kubectl('apply', '-f', join(root, 'charts/perdure-operator/definitions/data-policy.yaml'));
       await install(helms[0]!);
       for (const folder of ['ledger-store', 'data-policy'])
         await kubectl('apply', '-f', join(root, 'examples', folder, 'ledger-store.yaml'));

@@ -206,7 +206,7 @@ describe.skipIf(kubectl === undefined || lacks !== '')(`Patroni in three zones, 
     );
     await cluster.kube
       .in('')
-      .ok(['apply', '-f', '-', '-f', join(root, 'examples/backups/definitions.yaml')], { input: unscheduled });
+      .ok(['apply', '-f', '-', '-f', join(root, 'charts/perdure-operator/definitions')], { input: unscheduled });
     for (const job of ['backup', 'backup-log', 'restore-test']) {
       await kube.ok(['create', 'job', `--from=cronjob/${job}`, job]);
       await eventually(() => field(kube, `job ${job}`, '.status.conditions')).toMatch(/Complete|Failed/);

@@ -84,7 +84,7 @@ describe.skipIf(kubectl === undefined || !hasPostgres)('PostgreSQL with its log'
     store = join(home, 'store');
     cluster = await startCluster();
     ({ kube } = cluster);
-    await kube.ok(['apply', '-f', join(root, 'examples/backups/definitions.yaml')]);
+    await kube.ok(['apply', '-f', join(root, 'charts/perdure-operator/definitions')]);
     await install(kube.in('default'), [parse(DB)], EXCUSES);
     await kube.ok(['rollout', 'status', 'sts/db']);
     await kube.ok(['exec', 'db-0', '--', 'touch', MARKER]);

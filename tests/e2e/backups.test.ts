@@ -132,7 +132,7 @@ describe.skipIf(kubectl === undefined)('a backup', () => {
         backup: { save: command, load: command, read: command },
       },
     };
-    await kube.ok(['apply', '-f', join(root, 'examples', 'data-profile', 'definition.yaml')]);
+    await kube.ok(['apply', '-f', join(root, 'charts/perdure-operator/definitions/data-profile.yaml')]);
     await until('the kind is served', async () => {
       await kube.ok(['apply', '-f', '-'], { input: JSON.stringify(profile) });
       return true;

@@ -54,7 +54,7 @@ describe.skipIf(kubectl === undefined)('a DataPolicy', () => {
   beforeAll(async () => {
     await perdure.up('-f', join(root, 'examples', 'ledger-store'), '--wait');
     kube = new Kube(kubectl!, perdure.kubeconfig);
-    await kube.ok(['apply', '-f', join(root, 'examples', 'data-policy', 'definition.yaml')]);
+    await kube.ok(['apply', '-f', join(root, 'charts/perdure-operator/definitions/data-policy.yaml')]);
     await until('the kind is served', async () => {
       await kube.ok(['apply', '-f', '-'], { input: JSON.stringify(POLICY) });
       return true;

@@ -5,6 +5,8 @@ import { manifestsFor } from '../../src/operations/backup/manifests.ts';
 import { applyPolicy, checkPlace } from '../../src/operations/backup/restore/place.ts';
 import { targetOf } from '../../src/operations/backup/restore/target.ts';
 import { contextOf } from '../../src/operations/base/context.ts';
+import { DATA_PROFILE_CRD } from '../../src/operations/crds/data-profile.ts';
+import { OPERATOR_CRDS } from '../../src/operations/crds/index.ts';
 import { patroni } from '../../src/operations/databases/patroni/profile.ts';
 import { DATA_PROFILES } from '../../src/operations/databases/profile.ts';
 import { resources, StatusError, startCluster, type TestCluster } from '../../src/testing/index.ts';
@@ -47,10 +49,9 @@ async function task(namespace: string, { more = [] as object[], sourceIsGone = f
 
 beforeAll(async () => {
   [source, other] = [await startCluster(), await startCluster()];
-  await other.apply(example('data-profile/definition'));
-  const applied = await source.apply(
-    ['data-profile/definition', 'data-policy/definition', 'patroni/patroni'].map(example).join('---\n'),
-  );
+  await other.apply([DATA_PROFILE_CRD]);
+  await source.apply(OPERATOR_CRDS);
+  const applied = await source.apply(example('patroni/patroni'));
   const { apiVersion, kind, metadata } = applied.at(-1)!;
   await source.apply([
     { apiVersion, kind: 'DataProfile', metadata: { name: 'mine' }, spec },

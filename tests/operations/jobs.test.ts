@@ -1,8 +1,9 @@
 // The ends of an --in-cluster Job. tests/sequences runs real operations as Jobs.
-import { readFileSync } from 'node:fs';
+
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { CONFIG_MAPS, JOBS, PODS, SECRETS, SERVICE_ACCOUNTS } from '../../src/client/resources.ts';
 import { contextOf } from '../../src/operations/base/context.ts';
+import { CRDS } from '../../src/operations/crds/index.ts';
 import { follow } from '../../src/operations/jobs/follow.ts';
 import { inCluster } from '../../src/operations/jobs/in-cluster.ts';
 import { readRecord, revoke } from '../../src/operations/jobs/record.ts';
@@ -140,7 +141,7 @@ it.each([
     stringData,
   });
   const store = 'restic:azure:c:/';
-  await cluster.apply(readFileSync(new URL('../../examples/backups/definitions.yaml', import.meta.url), 'utf8'));
+  await cluster.apply(CRDS);
   await cluster.apply([
     ...statefulSet({ replicas: 0, pod: { tolerations: [toleration], imagePullSecrets: [{ name: 'registry' }] } }),
     secret('registry', { login: 'a' }),

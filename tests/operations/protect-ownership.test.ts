@@ -1,8 +1,9 @@
 // What `protect` creates outside a namespace goes with that namespace.
-import { readFileSync } from 'node:fs';
+
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { CLUSTER_ROLES, NAMESPACES } from '../../src/client/resources.ts';
 import { contextOf, pause } from '../../src/operations/base/context.ts';
+import { CRDS } from '../../src/operations/crds/index.ts';
 import { protect } from '../../src/operations/index.ts';
 import { firstBackup } from '../../src/operations/protect/first-backup.ts';
 import { startCluster, type TestCluster } from '../../src/testing/index.ts';
@@ -36,8 +37,7 @@ async function deleteShop() {
 
 beforeEach(async () => {
   cluster = await startCluster({ nodes: 1 });
-  for (const file of ['backups/definitions', 'data-policy/definition'])
-    await cluster.apply(readFileSync(new URL(`../../examples/${file}.yaml`, import.meta.url), 'utf8'));
+  await cluster.apply(CRDS);
   await createShop();
 });
 afterEach(() => cluster.stop());

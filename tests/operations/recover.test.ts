@@ -1,9 +1,11 @@
 // `restore --protect` up to the objects that it asks for. tests/backups/stories.test.ts runs their Jobs too.
+
 import { readFileSync } from 'node:fs';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { findBackup } from '../../src/operations/backup/restore/find.ts';
 import { BACKUP_SCHEDULES } from '../../src/operations/base/backup-schedule.ts';
 import { contextOf, pause } from '../../src/operations/base/context.ts';
+import { CRDS } from '../../src/operations/crds/index.ts';
 import { backup, check, planRecover, recover, restore, withStore } from '../../src/operations/index.ts';
 import { confirmSilence, lastWriteOf, nextWriteBy } from '../../src/operations/protect/source-silence.ts';
 import { resources, startCluster, type TestCluster } from '../../src/testing/index.ts';
@@ -57,9 +59,7 @@ beforeEach(async () => {
   // Virtual time does not wait for a module to load.
   await import('../../src/operations/backup/stores/aws-credentials.ts');
   [source, target] = [await startCluster({ seed: 1 }), await startCluster({ seed: 2 })];
-  for (const cluster of [source, target])
-    for (const file of ['backups/definitions', 'data-policy/definition'])
-      await cluster.apply(readFileSync(new URL(`../../examples/${file}.yaml`, import.meta.url), 'utf8'));
+  for (const cluster of [source, target]) await cluster.apply(CRDS);
   source.store.address = (name) => `s3://b/${name}`;
   const container = { volumeMounts: [{ name: 'data', mountPath: '/data' }] };
   const [service, set] = statefulSet({ replicas: 1, storage: null, container, pod: { serviceAccountName: 'shared' } });

@@ -19,9 +19,6 @@ const byName = (all: readonly KubeObject[]) =>
 const manifests = objects(read('examples/operator/operator.yaml')).filter(({ kind }) => kind !== 'Namespace');
 
 it.each([
-  ['examples/data-policy/definition.yaml', ['DataPolicy']],
-  ['examples/data-profile/definition.yaml', ['DataProfile']],
-  ['examples/backups/definitions.yaml', ['Backup', 'Restore', 'BackupSchedule']],
   [`${CHART}/definitions/backup.yaml`, ['Backup']],
   [`${CHART}/definitions/restore.yaml`, ['Restore']],
   [`${CHART}/definitions/backup-schedule.yaml`, ['BackupSchedule']],

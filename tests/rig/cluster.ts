@@ -73,7 +73,7 @@ export async function startCluster({
   const perdure = new Perdure();
   const kinds = ['data-policy', 'data-profile'].flatMap((kind) => [
     '-f',
-    join(root, 'examples', kind, 'definition.yaml'),
+    join(root, `charts/perdure-operator/definitions/${kind}.yaml`),
   ]);
   const disks = hasRealDisks ? diskFlags(excuses) : [];
   const flags = [

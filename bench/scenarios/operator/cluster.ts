@@ -26,8 +26,9 @@ const API_SERVER = `
 import { readFileSync } from 'node:fs';
 import { startCluster } from './dist/testing.js';
 const cluster = await startCluster({ listen: true, nodes: 50 });
-for (const file of ['data-policy/definition', 'data-profile/definition', 'backups/definitions', 'operator/operator'])
-  await cluster.apply(readFileSync('examples/' + file + '.yaml', 'utf8'));
+for (const name of ['data-policy', 'data-profile', 'backup', 'restore', 'backup-schedule'])
+  await cluster.apply(readFileSync('charts/perdure-operator/definitions/' + name + '.yaml', 'utf8'));
+await cluster.apply(readFileSync('examples/operator/operator.yaml', 'utf8'));
 process.on('disconnect', () => process.exit()).send(cluster.kubeconfig);`;
 
 /** The namespace of `db-INDEX`, which has a policy, and of `other-INDEX`, which has none. */

@@ -1,4 +1,4 @@
-// The only source of Perdure's CRDs. `npm run generate:crds` writes the copies in examples/ and the chart.
+// The only source of Perdure's CRDs. `npm run generate:crds` writes the copies in the chart.
 import type { KubeObject } from '../../schema/object.ts';
 import { BACKUP_SCHEDULE_CRD } from './backup-schedule.ts';
 import { DATA_POLICY_CRD } from './data-policy.ts';

@@ -6,6 +6,7 @@ import type { Client } from '../../client/client.ts';
 import { readObjects } from '../../client/manifests/index.ts';
 import { startCluster, type TestCluster } from '../../testing/index.ts';
 import { changed, healthy, set } from '../base/testing/objects.ts';
+import { OPERATOR_CRDS } from '../crds/index.ts';
 import { querySet } from './query-set.ts';
 
 const EXAMPLE = join(import.meta.dirname, '..', '..', '..', 'examples', 'data-profile');
@@ -13,10 +14,9 @@ const EXAMPLE = join(import.meta.dirname, '..', '..', '..', 'examples', 'data-pr
 let cluster: TestCluster;
 beforeAll(async () => {
   cluster = await startCluster();
-  for (const file of ['definition.yaml', 'orders.yaml'])
-    await cluster.apply(
-      (await readObjects(readFileSync(join(EXAMPLE, file), 'utf8'), file)).map(({ object }) => object),
-    );
+  await cluster.apply(OPERATOR_CRDS);
+  const manifests = await readObjects(readFileSync(join(EXAMPLE, 'orders.yaml'), 'utf8'), 'orders.yaml');
+  await cluster.apply(manifests.map(({ object }) => object));
 });
 afterAll(() => cluster.stop());
 

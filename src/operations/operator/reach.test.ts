@@ -1,5 +1,4 @@
 import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { afterEach, expect, it } from 'vitest';
 import { HttpClient } from '../../client/http.ts';
@@ -10,6 +9,7 @@ import { startCluster } from '../../testing/index.ts';
 import { BACKUP_SCHEDULES } from '../base/backup-schedule.ts';
 import { contextOf } from '../base/context.ts';
 import { explainWithChecks } from '../check/findings.ts';
+import { CRDS, OPERATOR_CRDS } from '../crds/index.ts';
 import { DATA_POLICIES } from '../policy/index.ts';
 import { firstBackup } from '../protect/first-backup.ts';
 import { inspect } from '../why/index.ts';
@@ -21,7 +21,6 @@ import { resolveValues } from './install/values.ts';
 import { probeWebhook } from './probe.ts';
 import { runOperator } from './run.ts';
 
-const example = (path: string): string => readFileSync(new URL(`../../../examples/${path}`, import.meta.url), 'utf8');
 const DRY_RUN = { dryRun: true };
 const cleanups: (() => unknown)[] = [];
 afterEach(async () => {
@@ -118,7 +117,7 @@ it.each([
 
 it('by default changes and reviews nothing in a namespace, until that is added', async () => {
   const { cluster, admin, operator } = await installed({ webhook: { failurePolicy: 'Fail' } });
-  for (const kind of ['policy', 'profile']) await cluster.apply(example(`data-${kind}/definition.yaml`));
+  await cluster.apply(OPERATOR_CRDS);
   const sets = { ...STATEFUL_SETS, namespace: 'default' };
   const scale = (client: typeof admin | HttpClient) =>
     client.patch(sets, 'db', 'merge', { spec: { replicas: 2 } }, undefined, DRY_RUN);
@@ -147,7 +146,7 @@ it('by default changes and reviews nothing in a namespace, until that is added',
 
 it('says which policies it does not gate, or not yet', async () => {
   const { cluster, admin, operator } = await installed({ namespaces: ['default'] });
-  for (const kind of ['policy', 'profile']) await cluster.apply(example(`data-${kind}/definition.yaml`));
+  await cluster.apply(OPERATOR_CRDS);
   const server = createServer().listen(0, '127.0.0.1');
   await once(server, 'listening');
   const { port } = server.address() as AddressInfo;
@@ -194,8 +193,7 @@ it('says which policies it does not gate, or not yet', async () => {
 
 it('says that it runs no schedule outside its namespaces, until it serves them', async () => {
   const { cluster, admin, operator } = await installed({ namespaces: ['default'] });
-  for (const file of ['data-policy/definition', 'data-profile/definition', 'backups/definitions'])
-    await cluster.apply(example(`${file}.yaml`));
+  await cluster.apply(CRDS);
   const stop = new AbortController();
   const running = runOperator({ client: operator, signal: stop.signal, namespace: 'home', webhookPort: 0 });
   cleanups.push(

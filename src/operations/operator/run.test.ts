@@ -9,6 +9,7 @@ import { LEASES, PODS, SERVICE_ACCOUNTS, STATEFUL_SETS } from '../../client/reso
 import { ManualClock } from '../../client/testing/manual-clock.ts';
 import { startCluster, type TestCluster } from '../../testing/index.ts';
 import { withoutOverrideHint } from '../base/data-policy.ts';
+import { OPERATOR_CRDS } from '../crds/index.ts';
 import { DATA_POLICIES, type DataPolicy, IDLE_PARTITION, OVERRIDE_ANNOTATION } from '../policy/index.ts';
 import { isOrphaned } from '../policy/orphaned.ts';
 import { refusalReason } from '../policy/refusal.ts';
@@ -27,8 +28,8 @@ const NAME = 'ledger-store';
 let cluster: TestCluster;
 beforeAll(async () => {
   cluster = await startCluster({ listen: true });
-  for (const file of ['data-policy/definition.yaml', 'data-profile/definition.yaml', 'operator/operator.yaml'])
-    await cluster.apply(example(file));
+  await cluster.apply(OPERATOR_CRDS);
+  await cluster.apply(example('operator/operator.yaml'));
   await cluster.apply([accessBinding('perdure', 'default')]);
 });
 afterAll(() => cluster.stop());

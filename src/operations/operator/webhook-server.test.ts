@@ -26,7 +26,9 @@ let cluster: TestCluster;
 beforeEach(async () => {
   cluster = await startCluster({ listen: true });
   await cluster.client.create(CONFIGURATIONS, { metadata: { name: WEBHOOK }, webhooks: [HOOK] });
-  await cluster.apply(readFileSync(new URL('../../../examples/data-policy/definition.yaml', import.meta.url), 'utf8'));
+  await cluster.apply(
+    readFileSync(new URL('../../../charts/perdure-operator/definitions/data-policy.yaml', import.meta.url), 'utf8'),
+  );
   await addPolicy('db');
 });
 const addPolicy = (name: string) =>

@@ -18,9 +18,9 @@ const IN_DEFAULT = { namespace: 'default' };
 const SETS = { ...STATEFUL_SETS, ...IN_DEFAULT };
 const MEMBERS = { ...PODS, ...IN_DEFAULT };
 const POLICIES = { ...DATA_POLICIES, ...IN_DEFAULT };
-const EXAMPLES = join(import.meta.dirname, '../../../examples');
-const DEFINITION = join(EXAMPLES, 'data-policy', 'definition.yaml');
-const PROFILE_DEFINITION = join(EXAMPLES, 'data-profile', 'definition.yaml');
+const DEFINITIONS = join(import.meta.dirname, '../../../charts/perdure-operator/definitions');
+const DEFINITION = join(DEFINITIONS, 'data-policy.yaml');
+const PROFILE_DEFINITION = join(DEFINITIONS, 'data-profile.yaml');
 const MINUTE = 60_000;
 
 interface Options {

@@ -7,7 +7,11 @@ import { startUpstreamCluster, type UpstreamCluster } from './cluster.ts';
 
 export type Upstream = Cluster & UpstreamCluster;
 
-const MANIFESTS = ['data-policy/definition.yaml', 'data-profile/definition.yaml', 'operator/operator.yaml'];
+const MANIFESTS = [
+  'charts/perdure-operator/definitions/data-policy.yaml',
+  'charts/perdure-operator/definitions/data-profile.yaml',
+  'examples/operator/operator.yaml',
+];
 
 /** Three nodes in three zones under upstream's control plane, which knows nothing of DataPolicies yet. */
 export async function startBareUpstream(binaries: string, { images }: ClusterOptions = {}): Promise<Upstream> {
@@ -20,7 +24,7 @@ export async function startUpstream(binaries: string, options: ClusterOptions = 
   const cluster = await startBareUpstream(binaries, options);
   const kube = new Kube(kubectl!, cluster.kubeconfig, '');
   try {
-    await kube.ok(['apply', ...MANIFESTS.flatMap((file) => ['-f', join(root, 'examples', file)])]);
+    await kube.ok(['apply', ...MANIFESTS.flatMap((file) => ['-f', join(root, file)])]);
     await kube.apply(clusterBinding('perdure'));
     await kube.ok(['-n', 'perdure', 'rollout', 'status', 'deployment/perdure-operator', '--timeout=200s']);
     return cluster;
