@@ -4,7 +4,6 @@ import type { Clock, Timer } from '../../../base/clock.ts';
 import { requireBoot } from '../../../host/proc.ts';
 import type { ContainerState } from '../runtime.ts';
 import { holdLeftovers, type Leftovers } from './leftovers.ts';
-import { LogPump } from './log-pump.ts';
 import type { Privileges } from './privileges.ts';
 import { isAlive, type ProcessIdentity, readIdentity, readText, signal } from './processes.ts';
 
@@ -34,11 +33,6 @@ export interface ContainerFile {
   readonly stdinOnce: boolean;
   /** The layers of each image volume. */
   readonly mountedImages?: readonly (readonly string[])[];
-  /**
-   * True if the shim (the native helper that supervises the container) writes the log. The field is absent if Perdure
-   * 0.1.0 started the container. Such a container writes raw output files, which `LogPump` converts.
-   */
-  readonly ownLog?: true;
 }
 
 /**
@@ -55,8 +49,6 @@ const SOON_MS = 100;
 export class ProcessContainer {
   readonly directory: string;
   file: ContainerFile;
-  /** Null if the shim writes the log. */
-  readonly logs: LogPump | null;
   readonly exited: Promise<ContainerState>;
   state: ContainerState;
   identity: ProcessIdentity | null = null;
@@ -73,7 +65,6 @@ export class ProcessContainer {
   constructor(options: {
     readonly directory: string;
     readonly file: ContainerFile;
-    readonly positionFile: string;
     readonly clock: Clock;
     readonly oomKilled: () => boolean;
     readonly onExit: (container: ProcessContainer) => void;
@@ -84,8 +75,6 @@ export class ProcessContainer {
     this.#clock = options.clock;
     this.#onExit = options.onExit;
     this.#oomKilled = options.oomKilled;
-    const { directory, file, positionFile, clock } = options;
-    this.logs = file.ownLog === true ? null : new LogPump({ directory, logPath: file.logPath, positionFile, clock });
     this.exited = new Promise((resolve) => {
       this.#finished = resolve;
     });
@@ -93,10 +82,7 @@ export class ProcessContainer {
 
   /** Starts watching the files in which the shim records the container's state. Call it before the shim starts. */
   follow(): void {
-    this.#watcher = watch(this.directory, { persistent: false }, (_event, name) => {
-      if (name === 'stdout' || name === 'stderr') this.logs?.wake();
-      else this.look();
-    });
+    this.#watcher = watch(this.directory, { persistent: false }, () => this.look());
     this.#watcher.on('error', () => undefined);
   }
 
@@ -122,7 +108,6 @@ export class ProcessContainer {
       this.#end(128, 'Perdure exited before the container started');
       return;
     }
-    this.logs?.wake();
     this.look();
     this.#checkLater();
   }
@@ -190,7 +175,6 @@ export class ProcessContainer {
 
   #end(exitCode: number, why: string): void {
     if (this.state.phase === 'exited') return;
-    this.logs?.drain(true);
     const problem = readText(join(this.directory, 'error')) ?? '';
     const neverRan = !existsSync(join(this.directory, 'started'));
     const reason = neverRan ? 'StartError' : this.#oomKilled() ? 'OOMKilled' : exitCode === 0 ? 'Completed' : 'Error';

@@ -8,7 +8,6 @@ import { hostMounts, isUnder } from './host-mounts.ts';
 import { hostRoot, rootOfImage, rootOfUser, upperSteps } from './host-root.ts';
 import { filesOf } from './image-files.ts';
 import { imagePlace, insideSteps, type KernelView, kernelSteps, networkSysctlSteps } from './kernel-mounts.ts';
-import { LOG_BYTES, LOG_FILES } from './log-pump.ts';
 import { type OtherUsers, ownerAmong } from './other-users.ts';
 import { namespaceSteps, type SharedProcesses } from './pid-namespaces.ts';
 import { privilegesOf, userSteps } from './privileges.ts';
@@ -16,6 +15,10 @@ import { containerEnvironment, identityOf, programOf } from './program.ts';
 import { startShim } from './shim.ts';
 import type { Step } from './steps.ts';
 import type { WritableLayer } from './writable-layers.ts';
+
+/** The kubelet's default log rotation: five files of 10 MiB. */
+const LOG_BYTES = 10 * 1024 * 1024;
+const LOG_FILES = 5;
 
 export interface Launch extends KernelView {
   readonly directory: string;

@@ -84,18 +84,6 @@ export class Hub {
     ]);
   }
 
-  /**
-   * Earlier releases had the bridge in the host's namespace. This method moves the pods' links from such a bridge into
-   * the hub, which preserves the pods' addresses and connections.
-   */
-  async takeOver(): Promise<void> {
-    const output = await runIp(['-o', 'link', 'show', 'master', this.name]).catch(() => '');
-    const links = [...output.matchAll(/^\d+: (p[0-9a-f]+)@/gm)].map((match) => match[1]!);
-    if (links.length === 0) return;
-    await ipBatch(links.map((link) => `link set ${link} netns ${this.name}`));
-    this.#found = [...this.#found, ...links];
-  }
-
   async leave(network: string): Promise<void> {
     const undo = [
       `link delete ${this.name}`,

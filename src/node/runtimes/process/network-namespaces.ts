@@ -72,7 +72,6 @@ export class NamespaceNetwork implements Network {
       this.#prefix = own;
       this.#services = await this.#heldRange();
       if (joined) return;
-      await this.#hub.takeOver();
     } else this.#prefix = this.#freePrefix(links, known);
     await this.#hub.join(this.#prefix, this.gateway, [
       // If the host loses the pod route, pod traffic must not leave by the default route.

@@ -130,7 +130,6 @@ export async function prepareContainer(host: ContainerHost, request: ContainerRe
     stdin: spec.stdin,
     tty: spec.tty,
     stdinOnce: spec.stdinOnce === true,
-    ownLog: true,
   };
   const start: PreparedContainer['start'] = (directory) => {
     const volumes = layers === null ? null : volumesOf(host, spec, layers, directory, others !== null);

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { mkdirSync, readdirSync, rmSync } from 'node:fs';
+import { mkdirSync, readdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { Duplex } from 'node:stream';
 import { type Clock, sleep } from '../../../base/clock.ts';
@@ -28,7 +28,6 @@ import { type ContainerFile, ProcessContainer } from './container.ts';
 import { dial, InnerDialer } from './dial.ts';
 import { execIn } from './exec.ts';
 import { HostsFiles, type PodNames } from './hosts-files.ts';
-import { attachToFiles } from './legacy-attach.ts';
 import { MemoryGuard } from './memory-guard.ts';
 import { memoryVolumes } from './memory-volumes.ts';
 import { removeTreeSync } from './others-files.ts';
@@ -148,7 +147,7 @@ export class ProcessRuntime implements Runtime {
 
   async start(onExit: (container: ContainerState) => void): Promise<void> {
     this.#onExit = onExit;
-    for (const folder of ['containers', 'positions']) mkdirSync(this.#path(folder), { recursive: true, mode: 0o700 });
+    mkdirSync(this.#path('containers'), { recursive: true, mode: 0o700 });
     await this.#network.open();
     this.#sandboxes.load();
     for (const id of readdirSync(this.#path('containers'))) {
@@ -326,8 +325,7 @@ export class ProcessRuntime implements Runtime {
   }
 
   async attach(id: string, options: { readonly stdin: boolean; readonly tty: boolean }): Promise<ExecSession> {
-    const container = this.#find(id);
-    return container.logs === null ? attachTo(container, options) : attachToFiles(container, options);
+    return attachTo(this.#find(id), options);
   }
 
   async connect(podUid: string, port: number, host?: string): Promise<Duplex> {
@@ -399,7 +397,6 @@ export class ProcessRuntime implements Runtime {
     const container = new ProcessContainer({
       directory: this.#path('containers', key),
       file,
-      positionFile: this.#path('positions', key),
       clock: this.#options.clock,
       oomKilled: () => this.#cgroups.oomKilled(key) || this.#memory.killed(file.state.id),
       onExit: (exited) => {
@@ -425,7 +422,6 @@ export class ProcessRuntime implements Runtime {
     this.#cgroups.remove(key);
     this.#writable.discard(key);
     removeTreeSync(this.#path('containers', key));
-    rmSync(this.#path('positions', key), { force: true });
   }
 
   #path(...parts: readonly string[]): string {

@@ -48,7 +48,7 @@ function readFrames(socket: Socket, onFrame: (kind: string, bytes: Buffer) => vo
   });
 }
 
-export const outputLost = (): Error => new Error('the client did not read the output in time, and was detached');
+const outputLost = (): Error => new Error('the client did not read the output in time, and was detached');
 
 interface SessionOptions {
   readonly stdin: boolean;
