@@ -170,12 +170,22 @@ it('leaves the backups without an owner to the oldest schedule of a target and s
     metadata: { name, creationTimestamp },
   });
   const all = [created('nightly', '2025'), created('hourly', '2026'), created('far', '2027', { store: 's3://far' })];
-  const variables = all.map((each) =>
-    jobFor(each, 'backup', { job: 'j', dueAt: 't' }, 'image', undefined, undefined, hasOlderSibling(each, all))
-      .spec.template.spec.containers[0].env.filter(({ name }) => /OWNE[RD]$/.test(name))
-      .map(({ value }) => value),
+  const flags = all.map((each) =>
+    jobFor(
+      each,
+      'backup',
+      { job: 'j', dueAt: 't' },
+      'image',
+      undefined,
+      undefined,
+      hasOlderSibling(each, all),
+    ).spec.template.spec.containers[0].command.filter((word) => /owne[rd]/.test(word)),
   );
-  expect(variables).toEqual([['schedule/nightly'], ['schedule/hourly', 'true'], ['schedule/far']]);
+  expect(flags).toEqual([
+    ['--owner=schedule/nightly'],
+    ['--owner=schedule/hourly', '--keep-unowned'],
+    ['--owner=schedule/far'],
+  ]);
 });
 
 it('never lets retention delete the backup that a test reads', () => {

@@ -61,19 +61,25 @@ export const jobName = ({ name = '', uid = '' }: KubeObject['metadata'], task: T
 const option = (name: string, value: string | number | undefined): readonly string[] =>
   value === undefined ? [] : [`--${name}=${value}`];
 
-export function commandOf(
+function commandOf(
   schedule: BackupSchedule,
   task: Task,
   { dueAt }: ActiveRun,
   moverImage: string,
+  keepsUnowned: boolean,
 ): readonly string[] {
   const { metadata, spec, status } = schedule;
   const { store, encryptionKey, backup, retention, test } = spec;
   const { kind, name } = subjectOf(schedule);
-  const common = ['--report-file=/dev/termination-log', ...option('key-file', encryptionKey && `${KEY_DIRECTORY}/key`)];
+  const common = [
+    '--report-file=/dev/termination-log',
+    `--mover-image=${moverImage}`,
+    ...option('key-file', encryptionKey && `${KEY_DIRECTORY}/key`),
+  ];
+  const owner = [`--owner=${scheduleOwner(metadata.name ?? '')}`, ...(keepsUnowned ? ['--keep-unowned'] : [])];
   const source = [`--namespace=${metadata.namespace}`, '--', `${kind}/${name}`, store];
-  if (task === 'log') return ['perdure', 'backup', ...common, '--log', ...source];
-  const pods = [`--mover-image=${moverImage}`, `--pending-timeout=${spec.pendingTimeout ?? '10m'}`];
+  if (task === 'log') return ['perdure', 'backup', ...common, ...owner, '--log', ...source];
+  const pods = [`--pending-timeout=${spec.pendingTimeout ?? '10m'}`];
   const accepted = (spec.accept ?? []).flatMap((id) => option('accept', id));
   if (task === 'test') {
     const where = test?.namespace === undefined ? '--test' : `--test-in=${test.namespace}`;
@@ -85,6 +91,10 @@ export function commandOf(
       ...pods,
       ...accepted,
       where,
+      // The store may also have the backups of a namesake.
+      `--source-namespace=${metadata.namespace}`,
+      `--source-kind=${['sts', 'deploy'].includes(kind) ? 'workload' : 'application'}`,
+      ...(spec.log ? ['--measure'] : []),
       ...option('storage-class', test?.storageClass),
       '--',
       path,
@@ -95,6 +105,7 @@ export function commandOf(
       'perdure',
       'backup',
       ...common,
+      ...owner,
       ...pods,
       ...accepted,
       `--unless-since=${dueAt}`,
@@ -109,15 +120,6 @@ export function commandOf(
     ...[...option('keep-since', retention && status?.tasks?.test?.active?.dueAt), ...source],
   ];
 }
-
-/** Keeps a restore test to the schedule's own backups, if the store also has those of a namesake. */
-const sourceVariables = (schedule: BackupSchedule) => [
-  { name: 'PERDURE_SOURCE_NAMESPACE', value: schedule.metadata.namespace ?? '' },
-  {
-    name: 'PERDURE_SOURCE_KIND',
-    value: ['sts', 'deploy'].includes(subjectOf(schedule).kind) ? 'workload' : 'application',
-  },
-];
 
 export function jobFor(
   schedule: BackupSchedule,
@@ -152,18 +154,12 @@ export function jobFor(
     resources,
     terminationMessagePolicy: 'FallbackToLogsOnError',
     readinessProbe: HEARTBEAT_PROBE,
-    command: containerCommand(commandOf(schedule, task, run, spec.moverImage ?? image), packageReference),
+    command: containerCommand(commandOf(schedule, task, run, spec.moverImage ?? image, keepsUnowned), packageReference),
     env: [
       { name: 'RESTIC_CACHE_DIR', value: `${SCRATCH}/restic` },
       { name: 'TMPDIR', value: SCRATCH },
       { name: HEARTBEAT_VARIABLE, value: `${SCRATCH}/heartbeat` },
-      // These are not flags, because `spec.image` may have an earlier release, which would reject them.
-      { name: 'PERDURE_BACKUP_OWNER', value: scheduleOwner(metadata.name ?? '') },
-      { name: 'PERDURE_MOVER_IMAGE', value: spec.moverImage ?? image },
       { name: 'PERDURE_POD_IP', valueFrom: { fieldRef: { fieldPath: 'status.podIP' } } },
-      ...(task === 'test' ? sourceVariables(schedule) : []),
-      ...(task === 'test' && spec.log ? [{ name: 'PERDURE_MEASURE', value: 'true' }] : []),
-      ...(keepsUnowned ? [{ name: 'PERDURE_KEEP_UNOWNED', value: 'true' }] : []),
       ...(resticImage ? lentResticEnv(scratch) : []),
       ...storeEnv(spec, isStockImage),
     ],
