@@ -7,6 +7,7 @@ import type { Connection } from '../client/kubeconfig.ts';
 import { STATEFUL_SETS } from '../client/resources.ts';
 import { DATA_POLICIES } from '../operations/base/data-policy.ts';
 import { watchedJournalOf } from '../operations/base/watched-journal.ts';
+import { updateCrds } from '../operations/crds/outdated.ts';
 import { followsManifest } from '../operations/growth/settings.ts';
 import type { Guard } from '../operations/policy/index.ts';
 import { isPartitionManaged } from '../operations/policy/partition.ts';
@@ -104,6 +105,7 @@ export async function followDataPolicies(options: DataPoliciesOptions): Promise<
     });
     server.judgeBy(withResizing(judgeWith(guard)));
   };
+  await updateCrds(client);
   const [policies, sets] = [informers.informer(DATA_POLICIES), informers.informer(STATEFUL_SETS)];
   await Promise.all([policies.start(), sets.start()]);
   policies.on({ add: start });

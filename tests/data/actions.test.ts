@@ -219,14 +219,3 @@ it('leaves a StatefulSet that two policies list to the one with its name', async
   const set = await settle(world.client.get(SETS, 'database'));
   expect(set.metadata.annotations['perdure.dev/data-policy']).toBe('other');
 });
-
-it('starts no action that an outdated CRD cannot store', async () => {
-  await start({ database: 4 });
-  const crds = { group: 'apiextensions.k8s.io', version: 'v1', resource: 'customresourcedefinitions' };
-  const path = '/spec/versions/0/schema/openAPIV3Schema/properties/status/properties/action';
-  await settle(world.client.patch(crds, 'datapolicies.perdure.dev', 'json', [{ op: 'remove', path }]));
-  await scale(3);
-  await pass(5 * MINUTE);
-  expect(log).toEqual([]);
-  expect(status().reason).toBe('OutdatedCRD');
-});

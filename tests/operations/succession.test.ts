@@ -6,7 +6,6 @@ import { refusalReason } from '../../src/operations/policy/refusal.ts';
 import { statefulSet } from '../sequences/chart.ts';
 import { NAMESPACE } from '../sequences/database.ts';
 import { Scene } from '../sequences/scene.ts';
-import { explainAll } from '../sequences/why.ts';
 
 const here = (resource) => ({ ...resource, namespace: NAMESPACE });
 const REFUSED = 'ReplacesDatabase';
@@ -218,25 +217,6 @@ it('lets a second database that was added later be installed again before the fi
     await scene.pass(20_000);
     for (const name of ['db', 'pg']) await remove(STATEFUL_SETS, name);
     expect(await verdict(second)).toBe('admitted');
-  }));
-
-it('says that it guards nothing while an outdated CRD drops the location', () =>
-  withDatabase(async ({ scene, verdict, policy }) => {
-    const crds = { group: 'apiextensions.k8s.io', version: 'v1', resource: 'customresourcedefinitions' };
-    const name = 'datapolicies.perdure.dev';
-    const path = '/spec/versions/0/schema/openAPIV3Schema/properties/status/properties/locations';
-    const { spec } = await scene.world.client.get(crds, name);
-    const stateAfter = async (change) => {
-      await scene.world.client.patch(crds, name, 'json', [change]);
-      await scene.pass(120_000);
-      const { conditions } = (await policy()).status;
-      const unmet = conditions.filter(({ type, status }) => /Ready|Located/.test(type) && status !== 'True');
-      const { codes } = await explainAll(scene, ['sts/db']);
-      const isExplained = codes.includes('LocationNotStored');
-      return [await verdict(workload({})), isExplained, ...unmet.map(({ reason }) => reason)];
-    };
-    expect(await stateAfter({ op: 'remove', path })).toEqual(['admitted', true, 'LocationNotStored']);
-    expect(await stateAfter({ op: 'replace', path: '/spec', value: spec })).toEqual([REFUSED, false]);
   }));
 
 it('uses an override for one name, remembers it, and keeps it through a dry run', () =>

@@ -15,6 +15,16 @@ rules:
   - apiGroups: [perdure.dev]
     resources: [dataprofiles, backups]
     verbs: [list]
+  # To check at start-up that the CRDs are current.
+  - apiGroups: [apiextensions.k8s.io]
+    resources: [customresourcedefinitions]
+    resourceNames:
+      - backups.perdure.dev
+      - backupschedules.perdure.dev
+      - datapolicies.perdure.dev
+      - dataprofiles.perdure.dev
+      - restores.perdure.dev
+    verbs: [get]
   - apiGroups: [perdure.dev]
     resources: [backupschedules]
     verbs: [get, list, watch]

@@ -439,9 +439,6 @@ export const protectedLocations = (policy: DataPolicy): readonly DataLocation[] 
     ? []
     : (policy.status?.locations ?? []).filter(({ statefulSet }) => setsOf(policy).includes(statefulSet));
 
-/** The condition that is present, and False, while a policy cannot store its locations. */
-export const LOCATED = 'Located';
-
 /** A policy's spec without its defaults. */
 export const writtenSpecOf = (
   policy: DataPolicy,

@@ -353,9 +353,9 @@ const status = observedStatus('What the policy is doing.', {
   }),
   conditions: {
     ...listOf(
-      'Settled is true when nothing is left to do. ServicesKept is true when the role Services exist. Healthy is true when every member answered and the database has no problem. Guarded is present, and false, while the webhooks do not cover the policy. Located is present, and false, while an outdated CRD cannot store where the data is. Ready, Reconciling and Stalled summarize them for GitOps tools.',
+      'Settled is true when nothing is left to do. ServicesKept is true when the role Services exist. Healthy is true when every member answered and the database has no problem. Guarded is present, and false, while the webhooks do not cover the policy. Ready, Reconciling and Stalled summarize them for GitOps tools.',
       {
-        type: text('Settled, ServicesKept, Healthy, Guarded, Located, Ready, Reconciling or Stalled.'),
+        type: text('Settled, ServicesKept, Healthy, Guarded, Ready, Reconciling or Stalled.'),
         status: text('True or False. Healthy and Ready can also be Unknown.'),
         reason: text(
           'For Settled, the phase. For ServicesKept, Kept or Failed. For Healthy, the reason of the most severe problem. For the others, the reason of the phase or of that problem.',

@@ -8,6 +8,7 @@ import type { PodExec, PodLogs } from '../../client/exec.ts';
 import { LeaderElection } from '../../client/leader-election.ts';
 import { isStatus } from '../../schema/status.ts';
 import { OperationError, type Progress } from '../base/context.ts';
+import { requireCurrentCrds } from '../crds/outdated.ts';
 import { controllerTransport, memberTransport } from '../members/index.ts';
 import { answerMutatingReview, answerReview, DATA_POLICIES, Guard } from '../policy/index.ts';
 import { serveMetrics } from './metrics-server.ts';
@@ -63,6 +64,7 @@ export async function runOperator(options: OperatorOptions): Promise<void> {
   const logger = (step: string) => (description: string) => onProgress?.({ kind: 'step', step, description });
   const log = logger('lease');
   await requirePolicies(client, clusterName);
+  await requireCurrentCrds(client);
   let end = (): void => {};
   let fail = (_error: unknown): void => {};
   const ended = new Promise<void>((resolve, reject) => {

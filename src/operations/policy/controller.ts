@@ -65,7 +65,7 @@ import {
   withServices,
   withWebhooks,
 } from './status.ts';
-import { OutdatedCrd, storeStatus } from './store.ts';
+import { storeStatus } from './store.ts';
 import { withLocations } from './succession/locations.ts';
 import { withStrangers } from './succession/strangers.ts';
 
@@ -258,12 +258,7 @@ export class DataPolicies {
     const found = await this.#reader.at(policy, sets);
     const conflict = whyContested(policy, rivals) ?? whyMixed(found.snapshot);
     if (conflict !== undefined) return this.#giveUp(policy, 'Held', name, conflict);
-    return this.#step(key, found).catch(async (error: unknown) => {
-      const latest = error instanceof OutdatedCrd ? await this.#reader.policy(namespace, name) : null;
-      if (latest === null) throw error;
-      await this.#report(latest, 'Held', name, progress.OutdatedCRD({}));
-      return MAX_BACKOFF_MS;
-    });
+    return this.#step(key, found);
   }
 
   async #release(namespace: string, name: string): Promise<void> {
@@ -401,10 +396,7 @@ export class DataPolicies {
 
 const observed = ({ metadata }: DataPolicy) => ({ observedGeneration: metadata.generation ?? 0 });
 
-/**
- * Whether the spec has changed since the status was written. False if `observedGeneration` is missing, because an
- * outdated CRD prunes that field.
- */
+/** Whether the spec has changed since the status was written. */
 const hasNewSpec = ({ metadata: { generation = 0 }, status: { observedGeneration = 0 } = {} }: DataPolicy): boolean =>
   observedGeneration > 0 && observedGeneration !== generation;
 

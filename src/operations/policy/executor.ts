@@ -15,7 +15,6 @@ import { type KeepClaims, runScaleUpStep } from './scale-up/run.ts';
 import { focusOn, governedSets, waitingPartition } from './sets.ts';
 import { isObserved, leadersOf, type PolicySnapshot } from './snapshot.ts';
 import { storeAction, storeDecision, storeEvent } from './store.ts';
-import { checkLocationsStored } from './succession/stored.ts';
 import { FAILED_SWITCHOVER_TIMEOUT_MS, SWITCHOVER_TIMEOUT_MS } from './switchovers.ts';
 
 /** A policy with its StatefulSets and pods. If the members were queried, the snapshot also has their answers. */
@@ -95,7 +94,6 @@ export class Executor {
   async #store(found: Observation, status: PolicyStatus, events: readonly Statement[], overrideUsed: boolean) {
     const { client, recorder } = this.#options;
     await storeDecision(client, found.policy, status, overrideUsed);
-    await checkLocationsStored(this.#options, found, status);
     await this.#label(found, status);
     for (const { reason, params, message, override } of [...(found.snapshot.changes ?? []), ...events]) {
       if (reason === 'Failover') recorder.event(found.set, params.afterStop ? 'Normal' : 'Warning', reason, message);

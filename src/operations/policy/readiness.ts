@@ -14,7 +14,6 @@ const STALLED_AFTER_MS = 5 * 60_000;
 /** The reasons for the `Held` phase that persist until the user changes the configuration. */
 const MISCONFIGURED: ReadonlySet<string> = new Set([
   'OnDeleteStrategy',
-  'OutdatedCRD',
   'ProfileNotFound',
   'ProfilesDiffer',
   'StatefulSetHasPolicy',

@@ -196,10 +196,6 @@ export const progress = reasons({
     `${listed(p.configurations)} not found. Run "perdure operator status"`,
   WebhookPending: (_: None) =>
     "drains, deletes and scale-downs are not gated until the operator has updated its webhook. If this lasts, read the operator's log",
-  OutdatedCRD: (_: None) =>
-    'the DataPolicy CRD is too old to store the actions of this profile. Update it with: perdure crds | kubectl apply -f -',
-  LocationNotStored: (_: None) =>
-    'the DataPolicy CRD is too old to store where the data is, so an empty database could take its place. Update it with: perdure crds | kubectl apply -f -',
   NextStatefulSet: (p: { name: string }) => `continuing with StatefulSet ${p.name}`,
   StatefulSetNotObserved: (_: None) => 'waiting for the StatefulSet controller',
   OnDeleteStrategy: (_: None) => 'the update strategy is OnDelete, so the policy cannot order updates',

@@ -28,7 +28,7 @@ import { imageOf, type ObjectSnapshot, type PolicySnapshot, reportOf, withPartne
 
 const MAX_ENTRIES = 30;
 const MAX_IMAGES = 10;
-const LAST_CONDITIONS = ['Healthy', 'Guarded', 'Located'];
+const LAST_CONDITIONS = ['Healthy', 'Guarded'];
 
 /**
  * Whether a member runs an image that `formatBarrier` considers unsafe for its data. That happens if a user overrode

@@ -7,17 +7,8 @@ import type { Step } from '../databases/driver.ts';
 import { afterStep } from './actions.ts';
 import { type Switchover, switchoverRequested } from './decision.ts';
 import { NO_OVERRIDE } from './override.ts';
-import { progress, type Statement } from './reasons.ts';
+import type { Statement } from './reasons.ts';
 import { withEvents } from './status.ts';
-
-export class OutdatedCrd extends Error {
-  constructor() {
-    super(progress.OutdatedCRD({}).message);
-  }
-}
-
-/** If an outdated CRD pruned one of these, a restarted controller could not finish or undo what it had begun. */
-const ESSENTIAL = ['action', 'scaleUp', 'analysis', 'renewals'] as const;
 
 /**
  * Removes the override annotation if it was used, and then stores the status. Both writes carry a resourceVersion. If
@@ -37,9 +28,7 @@ export async function storeStatus(
     current = await client.patch<DataPolicy>(target, name, 'merge', { metadata });
   }
   if (deepEqual(status, policy.status ?? {})) return;
-  const stored = await client.update(target, { ...current, status } as KubeObject, 'status');
-  if (ESSENTIAL.some((field) => status[field] !== undefined && stored.status?.[field] === undefined))
-    throw new OutdatedCrd();
+  await client.update(target, { ...current, status } as KubeObject, 'status');
 }
 
 const apartFromRenewal = ({ metadata: { uid, generation, annotations }, status }: DataPolicy) => ({
@@ -129,7 +118,6 @@ export async function storeEvent(
   const policy = await client.get<DataPolicy>({ ...DATA_POLICIES, namespace }, name);
   const { status = {} } = policy;
   const last = status.timeline?.at(-1);
-  // Compare `params` only if the stored entry has them, because an outdated CRD prunes that field.
-  if (last?.says !== event.message || !deepEqual(last.params ?? event.params, event.params))
+  if (last?.says !== event.message || !deepEqual(last.params, event.params))
     await storeStatus(client, policy, { ...status, timeline: withEvents(status, [event], now) }, false);
 }

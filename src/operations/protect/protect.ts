@@ -11,8 +11,10 @@ import {
   unlessCancelled,
 } from '../base/context.ts';
 import { isMarked, marked } from '../base/protect-mark.ts';
+import { unlessForbidden } from '../base/reads.ts';
 import type { Reason } from '../base/reason.ts';
 import { check } from '../check/check.ts';
+import { requireCurrentCrds } from '../crds/outdated.ts';
 import { accepting } from '../custody/risks.ts';
 import { isAccessBinding } from '../operator/install/access.ts';
 import { describeObject } from '../operator/install/owned.ts';
@@ -37,7 +39,7 @@ import { checkJobs, checkOperator } from './preflight.ts';
 import { proveSchedule } from './prove.ts';
 import { readExisting, readFacts, readNamespace, targetFor } from './read.ts';
 import { gap } from './reasons.ts';
-import { checkAccepted, checkIdentity, readAccess } from './store-access.ts';
+import { checkIdentity, readAccess } from './store-access.ts';
 import { twinClasses } from './twin-classes.ts';
 import { undo } from './undo.ts';
 import { isHarmful, isSuspect } from './verdict.ts';
@@ -128,16 +130,15 @@ async function agreedPlan(context: Context, options: ProtectOptions, earlier?: P
   const prepared = await unlessCancelled(context.signal, makePlan(context, options)).catch(failedTo(context, nothing));
   const { plan } = prepared;
   const isAgreed = isDeepStrictEqual([plan.create, plan.settings], [earlier?.create, earlier?.settings]);
+  // A user may be unable to read CRDs. The operator has then checked them.
+  await requireCurrentCrds(context.client).catch(unlessForbidden);
   if (options.dryRun || isAgreed) return prepared;
   // Try a server-side dry run first, but leave out role bindings and objects in other namespaces. Their dry run would
   // fail, because they need a role or namespace that has not been created yet.
   const independent = plan.create.filter(
     ({ roleRef, metadata: { namespace = plan.namespace } }) => !roleRef && namespace === plan.namespace,
   );
-  for (const object of independent) {
-    const accepted = await createOne(context, object, true);
-    if (isSchedule(object)) checkAccepted(object, accepted);
-  }
+  for (const object of independent) await createOne(context, object, true);
   const hasEffect =
     plan.create.length > 0 || plan.schedule !== null || plan.addsProfile !== undefined || plan.lendsShell;
   if (hasEffect && options.confirm !== undefined && !(await options.confirm(plan)))

@@ -55,8 +55,6 @@ export async function proveSchedule(
   if (!(await allowMovers(context, options))) return own;
   const patch = { spec: { backup: { volumes: 'only' }, log: null } };
   const changed = await context.client.patch<BackupSchedule>(schedules, name, 'merge', patch);
-  // The CRD of an earlier release drops the field.
-  if (changed.spec.backup.volumes !== 'only') return own;
   context.report({
     kind: 'step',
     step: 'fall-back',

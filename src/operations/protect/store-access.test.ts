@@ -5,7 +5,7 @@ import { jobFor } from '../schedules/job.ts';
 import { backupObjects } from './backup-objects.ts';
 import { grantsFor } from './identity.ts';
 import { manifestOf } from './manifests.ts';
-import { accessFields, checkAccepted, checkIdentity } from './store-access.ts';
+import { accessFields, checkIdentity } from './store-access.ts';
 
 const ROLE = 'arn:aws:iam::000000000000:role/backups';
 const CLIENT = '00000000-0000-0000-0000-000000000001';
@@ -112,9 +112,4 @@ it.each([
   [{ store: 'restic:s3:host/b' }, 'RESTIC_PASSWORD'],
 ])('refuses %j', (options, message) => {
   expect(() => planned(options)).toThrow(message);
-});
-
-it('notices a CRD that drops the CA', () => {
-  const { schedule } = planned({ store: 's3://b', storeCa: 'secret/tls' });
-  expect(() => checkAccepted(schedule, { spec: {} })).toThrow('spec.storeCA');
 });

@@ -77,14 +77,6 @@ export async function readAccess(context: Context, order: Order): Promise<Access
   return { ...(borrows && { resticImage: IMAGES.restic }), ...accessFields(order, entries, storeSettings(store)) };
 }
 
-/** @throws OperationError if the API server has dropped one of these fields, as the CRD of an earlier release does */
-export function checkAccepted({ spec }: KubeObject, accepted: KubeObject): void {
-  const dropped = ['credentialFiles', 'storeSettings', 'storeCA', 'resticImage'].find(
-    (field) => spec[field] && !accepted.spec[field],
-  );
-  if (dropped) throw new OperationError(`the operator is too old for spec.${dropped}. Upgrade it and its CRDs first`);
-}
-
 /** @throws OperationError if a ServiceAccount exists with another identity than the wanted one */
 export function checkIdentity({ metadata: { namespace, name, annotations = {} } }: KubeObject, live: KubeObject): void {
   for (const [key, value] of Object.entries(annotations))

@@ -1,7 +1,7 @@
 import { cause, type Found } from '../../base/cause.ts';
 import { kubectl } from '../../base/commands.ts';
 import type { DataPolicy } from '../../base/data-policy.ts';
-import { LOCATED, OVERRIDE_ANNOTATION, overrideOf, withoutOverrideHint } from '../../base/data-policy.ts';
+import { OVERRIDE_ANNOTATION, overrideOf, withoutOverrideHint } from '../../base/data-policy.ts';
 import { stoppedOperator } from '../../base/facts/operator.ts';
 import { policyOf } from '../../base/facts/policy.ts';
 import { setFacts } from '../../base/facts/set-facts.ts';
@@ -30,19 +30,6 @@ function unusedOverride({ metadata: { namespace = '', name = '', annotations } }
   };
 }
 
-function unlocated({ status }: DataPolicy): Found | null {
-  const condition = status?.conditions?.find(({ type }) => type === LOCATED);
-  if (condition === undefined) return null;
-  return {
-    severity: 'risk',
-    says: reason(condition.reason, {}, () => condition.message),
-    rule: {
-      text: 'A DataPolicy reviews new workloads only once it has recorded where the data is.',
-      source: 'docs/change-chart.md',
-    },
-  };
-}
-
 /**
  * A DataPolicy is blocking or carrying out a rollout or scale-down. The explanation is copied from the DataPolicy's
  * status.
@@ -55,8 +42,7 @@ export const heldByPolicy = cause({
     const status = policy?.status ?? {};
     const { phase, subject } = status;
     const override = overrideOf(status);
-    if (phase === undefined || phase === 'Settled')
-      return policy === undefined ? null : (unusedOverride(policy) ?? unlocated(policy));
+    if (phase === undefined || phase === 'Settled') return policy === undefined ? null : unusedOverride(policy);
     // If the operator has stopped, the policy's status is stale. Leave the report to the `no-operator` cause.
     if (phase !== 'Paused' && stoppedOperator(world) !== undefined) return null;
     const text = withoutOverrideHint(status);
