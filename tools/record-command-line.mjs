@@ -1,4 +1,4 @@
-// Records the commands and flags of a released commit for tests/promise/command-line.test.ts.
+// Records the commands and flags of a released commit for tests/promise/command-line.test.ts, in place of the former release.
 // usage: node tools/record-command-line.mjs COMMIT
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -77,6 +77,7 @@ const folder = mkdtempSync(join(tmpdir(), 'perdure-release-'));
 try {
   const commands = commandsOf(await programOf(commit, folder), []);
   const target = join(root, 'tests/promise/command-line');
+  rmSync(target, { recursive: true, force: true });
   mkdirSync(target, { recursive: true });
   writeFileSync(join(target, `${commit}.jsonl`), commands.map((command) => `${JSON.stringify(command)}\n`).join(''));
 } finally {

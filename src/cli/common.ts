@@ -1,4 +1,3 @@
-import type { EventEmitter } from 'node:events';
 import { homedir } from 'node:os';
 import { delimiter, join, relative, resolve } from 'node:path';
 import { type Command, InvalidArgumentError, Option } from 'commander';
@@ -61,18 +60,6 @@ export function portOf(text: string): number {
   const port = Number(text);
   if (/^\d+$/.test(text) && port <= 65_535) return port;
   throw new InvalidArgumentError('Expected a port from 0 to 65535.');
-}
-
-/**
- * Keeps the old name of a renamed option working as a hidden alias. `flags` has the old spelling, and `current` is the
- * new name.
- */
-export function withOldSpelling(command: Command, flags: string, current: string): Command {
-  const old = new Option(flags).hideHelp();
-  // A Command is an EventEmitter, though its types leave out `emit`.
-  return command
-    .addOption(old)
-    .on(`option:${old.name()}`, (value) => (command as unknown as EventEmitter).emit(`option:${current}`, value));
 }
 
 /** Whether the data directory was set by the flag or the environment variable. */

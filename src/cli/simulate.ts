@@ -4,7 +4,7 @@ import { systemClock } from '../base/clock.ts';
 import type { Report } from '../simulator/what-if/report.ts';
 import type { Scenario } from '../simulator/what-if/scenario.ts';
 import type { Stage } from '../simulator/what-if/stage.ts';
-import { type CommonOptions, isDataDirNamed, withCommon, withOldSpelling } from './common.ts';
+import { type CommonOptions, isDataDirNamed, withCommon } from './common.ts';
 import { readManifests } from './manifests.ts';
 import { screenOf, UserError } from './output.ts';
 import { reach } from './reach.ts';
@@ -39,7 +39,7 @@ const names = (text: string): readonly string[] =>
     .filter((name) => name !== '');
 
 export function registerSimulate(program: Command): void {
-  const command = withCommon(
+  withCommon(
     program
       .command('simulate')
       .description('simulate a rollout, drain or failure in virtual time; no cluster is changed')
@@ -83,7 +83,6 @@ Database steps: leader POD, lag POD[,POD], catch-up POD[,POD], roll IMAGE format
   database [failover=T|never] [replication=sync|async].`,
     )
     .action(simulate);
-  withOldSpelling(command, '--file <path...>', 'filename');
 }
 
 async function simulate(options: SimulateOptions, command: Command): Promise<void> {

@@ -114,7 +114,6 @@ const ANY_TIME: ReadonlySet<string> = new Set([
   'dataDir',
   'output',
   'filename',
-  'file',
   'wait',
   'timeout',
   'detach',

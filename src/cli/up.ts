@@ -7,7 +7,7 @@ import { notifyReady } from '../cluster/service/notify.ts';
 import { shellQuote } from '../operations/base/text.ts';
 import type { KubeObject } from '../schema/object.ts';
 import { leave } from '../store/backends/leave.ts';
-import { dataDirectory, selfName, volumeLayoutOption, withCommon, withOldSpelling } from './common.ts';
+import { dataDirectory, selfName, volumeLayoutOption, withCommon } from './common.ts';
 import { startDetached } from './detach.ts';
 import { readManifests } from './manifests.ts';
 import { type Output, outputFor, UserError } from './output.ts';
@@ -168,13 +168,12 @@ export function registerUp(program: Command): void {
   const up = withCommon(
     program.command('up').description('start the local cluster and apply manifests; runs until Ctrl-C'),
   );
-  withOldSpelling(up, '--file <path>', 'filename')
-    .option(
-      '-f, --filename <path>',
-      'a manifest file or directory to apply; - is standard input (repeatable)',
-      collect,
-      [],
-    )
+  up.option(
+    '-f, --filename <path>',
+    'a manifest file or directory to apply; - is standard input (repeatable)',
+    collect,
+    [],
+  )
     .option('--nodes <n>', 'number of nodes', '1')
     .option('--zones <a,b,c>', 'zones, assigned to the nodes round-robin')
     .addOption(

@@ -1,4 +1,4 @@
-// Every command and flag of each release still works. tools/record-command-line.mjs records a release.
+// Every command and flag of the last release still works, unless the changelog gives an upgrade step. tools/record-command-line.mjs records a release.
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Command, Option } from 'commander';
@@ -27,12 +27,11 @@ interface ReleasedCommand {
 const FOLDER = join(import.meta.dirname, 'command-line');
 /** Flags that the command line rejects without another one. */
 const NEEDS: Readonly<Record<string, string>> = { '--credentials-from': '--in-cluster' };
-const RENAMED: Readonly<Record<string, string>> = { '--file': '--filename' };
+/** The changelog has the upgrade step for each. */
+const WITHDRAWN_FLAGS = ['--file'];
 /** Defaults that were unsafe. The changelog has the upgrade step. */
 const WITHDRAWN_DEFAULTS = ['perdure-backups'];
 
-/** Releases share most command lines, and each needs a new program. */
-const parsed = new Set<string>();
 let program: Command;
 beforeAll(() => {
   vi.stubEnv('HOME', '/home/user').stubEnv('XDG_DATA_HOME', undefined).stubEnv('PERDURE_DATA_DIR', undefined);
@@ -49,10 +48,7 @@ function expectChoices(now: readonly string[] | undefined, before: readonly stri
 
 function expectOption(command: Command, released: ReleasedOption, names: readonly string[]): void {
   const { long, short, required, optional, variadic } = new Option(released.flags);
-  const spelled = command.options.find((each) => each.long === long)!;
-  expect(spelled, long).toMatchObject({ required, optional, variadic });
-  // The short form and the default of a renamed flag belong to its new name.
-  const option = command.options.find((each) => each.long === (RENAMED[long!] ?? long)) ?? spelled;
+  const option = command.options.find((each) => each.long === long)!;
   expect(option, long).toMatchObject({ required, optional, variadic, ...(short && { short }) });
   expect(option.mandatory && !released.mandatory, `${long} is now mandatory`).toBe(false);
   if (![undefined, ...WITHDRAWN_DEFAULTS].includes(released.default))
@@ -85,19 +81,18 @@ describe.for(readdirSync(FOLDER))('%s', (file) => {
       if (before !== undefined) expectChoices(argChoices, before.choices, `argument ${index}`);
     }
 
-    const names = released.options.map(({ flags }) => new Option(flags).attributeName());
-    for (const option of released.options) expectOption(command, option, names);
+    const options = released.options.filter(({ flags }) => !WITHDRAWN_FLAGS.includes(new Option(flags).long!));
+    const names = options.map(({ flags }) => new Option(flags).attributeName());
+    for (const option of options) expectOption(command, option, names);
 
     // The only flag of the program itself prints the version and exits.
     if (released.path.length === 0) return;
     const operands = released.arguments.flatMap(({ required, choices }) => (required ? (choices?.[0] ?? 'name') : []));
     const mandatory = released.options.filter((each) => each.mandatory).flatMap(wordsOf);
-    for (const option of released.options) {
+    for (const option of options) {
       const words = wordsOf(option);
       const args = [...released.path, ...operands, ...mandatory, ...words, ...[NEEDS[words[0]!] ?? []].flat()];
-      const line = args.join(' ');
-      if (!parsed.has(line)) expect(() => parseOnly(args), line).not.toThrow();
-      parsed.add(line);
+      expect(() => parseOnly(args), args.join(' ')).not.toThrow();
     }
   });
 });
