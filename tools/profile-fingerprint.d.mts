@@ -1,7 +1,5 @@
-import type { Run } from './verify/evidence.mjs';
-
 /** A file in tests/databases/results. */
-export interface RecordedTrial extends Run {
+export interface RecordedTrial {
   readonly profile: string;
   readonly variant?: string;
   readonly folder: string;

@@ -9,7 +9,7 @@ const RESULTS = fileURLToPath(new URL('../tests/databases/results', import.meta.
 /** Tests, and the parts that a short trial does not run. */
 const EXCLUDED = /\.test\.ts$|(^|\/)(testing|backup|upgrade|accounts|restart|diagnosis)\//;
 
-/** It covers only src/operations/databases/FOLDER. Whether a result is stale depends on its `source`, which has the engine. */
+/** It covers only src/operations/databases/FOLDER. */
 export const fingerprintOf = (folder) => digestOf(join(DATABASES, folder), EXCLUDED);
 
 /** The results in tests/databases/results. */

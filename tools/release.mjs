@@ -7,9 +7,7 @@ import { unproven } from './verify/results.mjs';
 const lacking = process.argv.includes('--help') ? [] : unproven();
 if (lacking.length > 0) {
   console.error(lacking.join('\n'));
-  console.error(
-    `release: ${lacking.length} suites have not passed on this source. Run "npm run verify", and commit its results.`,
-  );
+  console.error(`release: ${lacking.length} suites have not passed. Run "npm run verify", and commit its results.`);
   process.exit(1);
 }
 

@@ -1,5 +1,15 @@
 import { spawnSync } from 'node:child_process';
-import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
@@ -16,11 +26,12 @@ function checkout(suites) {
   const write = (path, text) => writeFileSync(join(home, path), text);
   for (const path of ['tools/verify', 'tools/verify.mjs', 'tools/release.mjs', 'tools/prepare.mjs'])
     cpSync(join(root, path), join(home, path), { recursive: true });
-  for (const path of ['src', 'tests']) mkdirSync(join(home, path));
+  for (const path of ['src/redis', 'tests/promise/command-line']) mkdirSync(join(home, path), { recursive: true });
+  write('tests/promise/command-line/1.jsonl', '');
   symlinkSync(join(root, 'node_modules'), join(home, 'node_modules'));
   const all = suites.map(({ status = 0, ...suite }) => {
     const command = [process.execPath, '-e', `console.log('ran ${suite.name}'); process.exit(${status})`];
-    return { covers: ['src'], minutes: 1, command, ...suite };
+    return { covers: ['src'], needed: 'release', minutes: 1, command, ...suite };
   });
   write('tools/verify/suites.mjs', `export const SUITES = ${JSON.stringify(all)};`);
   write('tools/build.mjs', '');
@@ -36,7 +47,8 @@ function checkout(suites) {
     });
     return { status, stderr, ran: stdout.match(/(?<=^ran )\S+/gm) ?? [] };
   };
-  return { run, write, results: () => JSON.parse(readFileSync(join(home, 'tests/verified.json'), 'utf8')) };
+  const release = () => renameSync(...['1', '2'].map((name) => join(home, `tests/promise/command-line/${name}.jsonl`)));
+  return { run, write, release, results: () => JSON.parse(readFileSync(join(home, 'tests/verified.json'), 'utf8')) };
 }
 
 it('runs the stalest suites that fit, and the rest next time', () => {
@@ -61,19 +73,22 @@ it('goes on after a failure, and counts neither that nor a suite that cannot run
     expect(run('verify', wrong)).toMatchObject({ status: 2, ran: [] });
 });
 
-it('counts a stale pass that is declared unaffected, until the next change, but never a failure', () => {
-  const { run, write, results } = checkout([{ name: 'bad', status: 1 }, { name: 'good' }, { name: 'new' }]);
-  run('verify', 'bad', 'good');
-  const { good } = results();
+it("counts a database's pass until its own directory changes, or there is a release", () => {
+  const { run, write, release } = checkout([{ name: 'redis', needed: 'database', covers: ['src/redis'] }]);
+  expect(run('verify').ran).toEqual(['redis']);
   write('src/engine.ts', 'two();\n');
-  for (const wrong of [['--unaffected=a typo'], ['--unaffected= ', 'good']])
-    expect(run('verify', ...wrong).status).toBe(2);
-  expect(run('verify', '--unaffected=a typo', 'bad', 'good', 'new')).toMatchObject({ status: 0, ran: [] });
-  expect(results().good).toMatchObject({ ...good, unaffected: { reason: 'a typo' } });
-  expect(run('release').stderr).toMatch(/^bad +failed.*\nnew +never run\nrelease: 2 /);
-  expect(run('verify').ran).toEqual(['new', 'bad']);
-  write('src/engine.ts', 'three();\n');
-  expect(run('release').stderr).toMatch(/^good +stale/m);
+  expect(run('verify').ran).toEqual([]);
+  write('src/redis/profile.ts', 'one();\n');
+  expect(run('verify').ran).toEqual(['redis']);
+  release();
+  expect(run('release').stderr).toMatch(/^redis +stale/);
+});
+
+it('holds a release for another suite only if that has failed', () => {
+  const other = { needed: undefined };
+  const { run } = checkout([{ name: 'bad', status: 1, ...other }, { name: 'extra', ...other }, { name: 'core' }]);
+  expect(run('verify', 'bad', 'release').ran).toEqual(['bad', 'core']);
+  expect(run('release').stderr).toMatch(/^bad +failed.*\nrelease: 1 /);
 });
 
 it('draws new seeds, even if the record was lost, but repeats those that failed', () => {
@@ -108,13 +123,9 @@ it('knows every project of real programs, and every row of the trouble matrix', 
 });
 
 it.each([
-  ['yes', 'now', true],
-  ['stale', 'earlier', true],
-  ['stale', undefined, true],
-  ['failed', 'now', false],
-])('the manual says %s of a trial on the source %s, whose last run passed: %s', (answer, source, passed) => {
-  const run = { commit: 'abc12345', date: '2026-01-15T00:00:00Z', source };
-  const trial = { profile: 'redis', test: 'redis.test.ts', versions: ['7'], tested: ['facts'], ...run };
-  const page = databasesPage('now', [trial], { 'databases/redis': { passed } });
-  expect(page).toMatch(new RegExp(`\\| 7 \\| ${answer} \\| not tested .*2026-01-15, \`abc12345\``));
+  ['yes', ['databases/redis']],
+  ['not yet', []],
+])('the manual says "%s" of a database if %j count', (answer, current) => {
+  const trial = { profile: 'redis', test: 'redis.test.ts', versions: ['7'], tested: ['facts'] };
+  expect(databasesPage(current, [trial])).toMatch(new RegExp(`\\| 7 \\| tested \\| not tested .*\\| ${answer} \\|`));
 });

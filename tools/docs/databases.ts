@@ -2,8 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { PROFILES } from '../../src/operations/databases/index.ts';
 import type { DataProfile } from '../../src/operations/databases/profile.ts';
 import { type RecordedTrial, recordedTrials } from '../profile-fingerprint.mjs';
-import { ENGINE, fingerprintOfSource, type Run } from '../verify/evidence.mjs';
-import { readResults } from '../verify/results.mjs';
+import { currentSuites } from '../verify/results.mjs';
 import { code, page, table } from './markdown.ts';
 
 /** Heading, the name that a trial records, and whether the profile has the feature at all. */
@@ -16,7 +15,7 @@ const FEATURES: readonly (readonly [string, string, (profile: DataProfile) => bo
   ['Point-in-time recovery', 'pitr', ({ backup }) => backup?.log !== undefined],
 ];
 
-interface Upgrade extends Run {
+interface Upgrade {
   readonly profile: string;
   readonly from: string;
   readonly to: string;
@@ -41,76 +40,42 @@ function pageOf({ name, driver }: DataProfile): string | undefined {
   return pages.find((each) => each === name) ?? (driver && pages.find(introduces));
 }
 
-type State = 'current' | 'stale' | 'failed since';
-type Judged = RecordedTrial & { readonly state: State };
-
-const runText = ({ commit, date }: Run): string => `${date.slice(0, 10)}, ${code(commit)}`;
-
-function rowOf(profile: DataProfile, trials: readonly Judged[], source: string): readonly string[] {
+function rowOf(profile: DataProfile, trials: readonly RecordedTrial[], current: readonly string[]): readonly string[] {
   const { name, images } = profile;
   const manual = pageOf(profile);
   const versions = [...new Set(trials.flatMap((trial) => trial.versions))];
   const upgrades = UPGRADES.filter((each) => each.profile === name);
-  const [latest] = trials.toSorted((a, b) => Date.parse(b.date) - Date.parse(a.date));
+  const suites = trials.map(({ test }) => `databases/${test.replace('.test.ts', '')}`);
+  const counts = suites.length > 0 && suites.every((suite) => current.includes(suite));
   return [
     manual === undefined ? code(name) : `[${code(name)}](../databases/${manual}.md)`,
     images.map(code).join(', '),
     versions.sort((a, b) => a.localeCompare(b, 'en', { numeric: true })).join(', ') || 'none',
     ...FEATURES.map(([, key, has]) => {
-      const states = trials.flatMap(({ tested, state }) => (tested.includes(key) ? state : []));
-      if (states.length === 0) return has(profile) ? 'not tested' : 'no';
-      const answer = states.includes('failed since') ? 'failed' : states.includes('current') ? 'yes' : 'stale';
+      if (!trials.some(({ tested }) => tested.includes(key))) return has(profile) ? 'not tested' : 'no';
       const partial = key === 'backup' && profile.clusterBackup?.partial;
-      return partial ? `${answer}: ${partial.has}; ${partial.lacks} while stopped` : answer;
+      return partial ? `tested: ${partial.has}; ${partial.lacks} while stopped` : 'tested';
     }),
-    upgrades.map((each) => `${each.from} to ${each.to}${each.source === source ? '' : ' (stale)'}`).join(', ') ||
-      'not tested',
-    latest === undefined ? 'none' : runText(latest),
+    upgrades.map(({ from, to }) => `${from} to ${to}`).join(', ') || 'not tested',
+    counts ? 'yes' : 'not yet',
   ];
 }
 
-/** @param source the fingerprint of the engine that the page describes */
-export function databasesPage(
-  source = fingerprintOfSource(ENGINE),
-  recorded = recordedTrials(),
-  suites = readResults(),
-): string {
-  const stateOf = (trial: RecordedTrial): State => {
-    if (suites[`databases/${trial.test.replace('.test.ts', '')}`]?.passed === false) return 'failed since';
-    return trial.source === source ? 'current' : 'stale';
-  };
-  const trials = recorded.map((trial) => ({ ...trial, state: stateOf(trial) }));
+/** @param current the suites whose result counts */
+export function databasesPage(current = currentSuites(), trials = recordedTrials()): string {
   const rows = PROFILES.toSorted((a, b) => (a.name < b.name ? -1 : 1)).map((profile) =>
     rowOf(
       profile,
       trials.filter((trial) => trial.profile === profile.name),
-      source,
+      current,
     ),
   );
-  const runs = [
-    ...trials.map((each) => [
-      code(each.profile),
-      each.versions.join(', '),
-      each.tested.join(', '),
-      runText(each),
-      each.state,
-    ]),
-    ...UPGRADES.map((each) => [
-      code(each.profile),
-      `${each.from} to ${each.to}`,
-      'upgrade',
-      runText(each),
-      each.source === source ? 'current' : 'stale',
-    ]),
-  ];
   const headings = FEATURES.map(([heading]) => heading);
   return page('Supported databases', 'the profiles and the results of "npm run verify"', [
-    '"yes" means that a test ran the operation on the real server, in one of the listed versions, with the present code. "stale" means that it passed, and the code has changed since. "failed" means that the last run of such a test did not pass. "not tested" means that Perdure attempts it, and no complete passing run is recorded. The [upgrades](../upgrade.md) are those that have completed in a test.',
+    '"tested" means that a test has passed the operation on the real server, in one of the listed versions. "not tested" means that Perdure attempts it, and no complete passing run is recorded. The [upgrades](../upgrade.md) are those that have completed in a test.',
+    "The last column says whether the database's trials have passed since the previous release, with its present code.",
     'The servers come from conda-forge, Maven Central, Debian or their source code. The public container images were not run.',
-    table(['Profile', 'Images', 'Versions tested', ...headings, 'Upgrades', 'Last pass'], rows),
+    table(['Profile', 'Images', 'Versions tested', ...headings, 'Upgrades', 'Passed for this release'], rows),
     '[Profiles](../profiles.md) explains how one is selected, and how it logs in.',
-    '## Runs',
-    'The last passing run of each test, with its date and commit. A commit that ends in `+` had uncommitted changes.',
-    table(['Profile', 'Versions', 'Tested', 'Passed', 'State'], runs),
   ]);
 }

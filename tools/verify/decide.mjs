@@ -1,15 +1,11 @@
 // Decides which results still count, and what runs next. `results` has each suite's last run, by its name.
 
-/** `current`, `unaffected`, or why the suite is no evidence for the source with this fingerprint. */
-export function stateOf(result, fingerprint) {
+/** `current`, or why a result is no evidence for the code with the fingerprint `source`, after the release `since`. */
+export function stateOf(result, { source, since }) {
   if (result?.passed === undefined) return 'never run';
   if (!result.passed) return 'failed';
-  if (result.source === fingerprint) return 'current';
-  return result.unaffected?.source === fingerprint ? 'unaffected' : 'stale';
+  return result.source === source && result.since === since ? 'current' : 'stale';
 }
-
-/** `unaffected` is a maintainer's judgement that the changes since a pass cannot alter its result. */
-export const counts = (state) => state === 'current' || state === 'unaffected';
 
 /** The suites to run, the longest ago first. A search is always due, because it has new seeds to try. */
 export function dueOf(suites, results, isCurrent) {

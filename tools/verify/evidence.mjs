@@ -2,11 +2,9 @@
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync, statSync } from 'node:fs';
-import { extname, join } from 'node:path';
+import { extname, join, parse } from 'node:path';
 import { root } from '../prepare.mjs';
 
-/** What operates a database: the operations with all profiles, and the commands and client around them. */
-export const ENGINE = ['src/base', 'src/cli', 'src/client', 'src/operations'];
 export const PRODUCT = ['charts', 'src'];
 
 const NOT_CODE = /\.test\.ts$|\.md$|\/testing\/.*-cases\.ts$/;
@@ -34,6 +32,9 @@ export function fingerprintOfSource(directories) {
   return createHash('sha256').update(all.join()).digest('hex').slice(0, 16);
 }
 
+/** The commit of the previous release, which names the record of its command line. */
+export const previousRelease = () => parse(readdirSync(join(root, 'tests/promise/command-line'))[0]).name;
+
 const git = (...args) => execFileSync('git', args, { cwd: root, encoding: 'utf8' }).trim();
 
 /** What a result records about a run that begins now. A commit that ends in `+` had uncommitted changes. */
@@ -43,5 +44,6 @@ export function runOn(directories) {
     commit: git('rev-parse', '--short=8', 'HEAD') + (isEdited ? '+' : ''),
     date: new Date().toISOString().replace(/\.\d+/, ''),
     source: fingerprintOfSource(directories),
+    since: previousRelease(),
   };
 }

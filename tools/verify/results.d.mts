@@ -1,1 +1,2 @@
-export function readResults(): Readonly<Record<string, { readonly passed: boolean } | undefined>>;
+/** The names of the suites whose result counts. */
+export function currentSuites(): readonly string[];

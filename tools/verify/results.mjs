@@ -1,9 +1,9 @@
-// The last run of each long suite.
+// The ledger: the last run of each long suite.
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from '../prepare.mjs';
-import { counts, stateOf } from './decide.mjs';
-import { fingerprintOfSource } from './evidence.mjs';
+import { stateOf } from './decide.mjs';
+import { fingerprintOfSource, previousRelease } from './evidence.mjs';
 import { SUITES } from './suites.mjs';
 
 const FILE = join(root, 'tests/verified.json');
@@ -19,19 +19,28 @@ export function recordResult(name, result) {
   renameSync(`${FILE}.new`, FILE);
 }
 
-export const stateIn = (results, { name, covers }) => stateOf(results[name], fingerprintOfSource(covers));
+export const stateIn = (results, { name, covers }) =>
+  stateOf(results[name], { source: fingerprintOfSource(covers), since: previousRelease() });
+
+export function currentSuites(results = readResults()) {
+  return SUITES.filter((each) => stateIn(results, each) === 'current').map(({ name }) => name);
+}
 
 export function lineOf(results, suite) {
-  const { commit = '', date = '', unaffected } = results[suite.name] ?? {};
+  const { commit = '', date = '' } = results[suite.name] ?? {};
   const state = stateIn(results, suite);
-  const missing = counts(state) ? [] : (suite.needs ?? []).filter((each) => !process.env[each]);
-  const remark = state === 'unaffected' ? unaffected.reason : missing.map((each) => `needs ${each}`).join(', ');
+  const missing = state === 'current' ? [] : (suite.needs ?? []).filter((each) => !process.env[each]);
+  const remark = missing.map((each) => `needs ${each}`).join(', ');
   return [suite.name.padEnd(40), state.padEnd(10), date.slice(0, 10).padEnd(10), commit.padEnd(9), remark]
     .join(' ')
     .trimEnd();
 }
 
-/** A line for each suite that has not passed on this source. */
+/** A line for each suite that keeps a release from being built: one that it needs, or any that has failed. */
 export function unproven(results = readResults()) {
-  return SUITES.filter((each) => !counts(stateIn(results, each))).map((each) => lineOf(results, each));
+  const isLacking = (suite) => {
+    const state = stateIn(results, suite);
+    return state === 'failed' || (suite.needed !== undefined && state !== 'current');
+  };
+  return SUITES.filter(isLacking).map((each) => lineOf(results, each));
 }

@@ -2,7 +2,7 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from '../prepare.mjs';
-import { ENGINE, PRODUCT } from './evidence.mjs';
+import { PRODUCT } from './evidence.mjs';
 
 const REPORTERS = ['--reporter=default', '--reporter=./tools/ci/reporter.mjs'];
 const node = (...args) => [process.execPath, ...args];
@@ -64,7 +64,7 @@ const SPECIAL = {
 const eachFile = (directory, settings, commandOf = (path) => vitest(directory, path)) =>
   filesIn(directory).map((file) => {
     const name = `${directory}/${file.replace('.test.ts', '')}`;
-    return { name, covers: ENGINE, command: commandOf(`tests/${directory}/${file}`), ...settings, ...SPECIAL[name] };
+    return { name, command: commandOf(`tests/${directory}/${file}`), ...settings, ...SPECIAL[name] };
   });
 
 const TROUBLED = `postgresql patroni redis sentinel redis-cluster mariadb galera mysql mongodb etcd zookeeper rabbitmq kafka`;
@@ -84,35 +84,31 @@ const UPGRADED = `redis redis-sentinel redis-cluster patroni mysql mysql-group-r
   etcd-secure zookeeper kafka rabbitmq cassandra opensearch elasticsearch ledger-store`;
 
 /** A search runs `seeds` new seeds each time, and its command ends with the option that takes the first. */
-const search = (name, covers, seeds, ...args) => ({ name, covers, seeds, minutes: 20, command: node(...args) });
+const search = (name, seeds, ...args) => ({ name, seeds, minutes: 20, command: node(...args) });
 const sequences = (name, seeds, ...flags) =>
-  search(name, ENGINE, seeds, 'tools/sequences.mjs', ...flags, '--seeds', `${seeds}`, '--first');
-const suite = (name, minutes, command, settings) => ({ name, minutes, command, covers: PRODUCT, ...settings });
-const troubles = (name, env) => suite(`troubles/${name}`, 30, vitest('troubles'), { covers: ENGINE, env });
+  search(name, seeds, 'tools/sequences.mjs', ...flags, '--seeds', `${seeds}`, '--first');
+const suite = (name, minutes, command, settings) => ({ name, minutes, command, ...settings });
+const troubles = (name, env) => suite(`troubles/${name}`, 30, vitest('troubles'), { env });
 
-export const SUITES = [
+const ALL = [
   sequences('search/sequences', 1000),
   sequences('search/histories', 1000, '--history'),
   sequences('search/jobs', 200, '--jobs'),
-  search('search/simulator', PRODUCT, 288, 'tools/simulate.mjs', '--seeds', '288', '--first'),
-  search('search/requests', PRODUCT, 1, 'tools/fuzz.mjs', '--seed'),
-  search('search/store', PRODUCT, 1, 'tools/torture.mjs', '--kills=200', '--full-disks=10', '--copies=10', '--seed'),
+  search('search/simulator', 288, 'tools/simulate.mjs', '--seeds', '288', '--first'),
+  search('search/requests', 1, 'tools/fuzz.mjs', '--seed'),
+  search('search/store', 1, 'tools/torture.mjs', '--kills=200', '--full-disks=10', '--copies=10', '--seed'),
   ...eachFile('databases', { minutes: 10, install: clients('s3') }),
   ...['rabbitmq', 'rabbitmq-backup'].map((name) =>
     suite(`databases/${name}-3.13`, 10, vitest('databases', `tests/databases/${name}.test.ts`), {
-      covers: ENGINE,
       env: { PERDURE_RABBITMQ: '3.13.7' },
     }),
   ),
-  suite('databases/rotate-sentinel-sidecars', 90, sentinelRotations(SIDECARS), { covers: ENGINE }),
+  suite('databases/rotate-sentinel-sidecars', 90, sentinelRotations(SIDECARS)),
   suite('databases/mysql-dump-of-mysql', 10, vitest('databases', 'tests/databases/mysql-dump.test.ts'), {
-    covers: ENGINE,
     env: { PERDURE_DUMP_FLAVOR: 'mysql' },
   }),
   ...eachFile('backups', { minutes: 10, install: clients('s3') }),
-  ...UPGRADED.split(/\s+/).map((name) =>
-    suite(`backups/upgrade/${name}`, 10, upgrades(`profile ${name};`), { covers: ENGINE }),
-  ),
+  ...UPGRADED.split(/\s+/).map((name) => suite(`backups/upgrade/${name}`, 10, upgrades(`profile ${name};`))),
   ...eachFile('sequences', { minutes: 30 }),
   ...eachFile('outages', { minutes: 10 }),
   ...TROUBLED.split(/\s+/).flatMap((name) =>
@@ -124,27 +120,21 @@ export const SUITES = [
   ...eachFile('charts', { minutes: 90, needs: ['PERDURE_CHARTS'] }),
   ...TOPOLOGIES.map((name) =>
     suite(`charts/topologies/${name}`, 15, topologies(`topology ${name} `), {
-      covers: ENGINE,
       needs: ['PERDURE_CHARTS'],
     }),
   ),
-  ...eachFile('cluster', { minutes: 30, covers: PRODUCT }, (path) => [
-    'tools/cluster/bed.sh',
-    'test',
-    ...REPORTERS,
-    path,
-  ]),
+  ...eachFile('cluster', { minutes: 30 }, (path) => ['tools/cluster/bed.sh', 'test', ...REPORTERS, path]),
   suite('e2e', 45, vitest('e2e'), { install: clients(), env: { PERDURE_DRILL_KILLS: '20' } }),
-  ...eachFile('page', { minutes: 30, covers: PRODUCT }),
-  suite('kill-tables', 10, vitest('slow', 'tests/operations/volume-swap.test.ts'), { covers: ENGINE }),
-  suite('reasons', 10, vitest('reasons', '--testNamePattern=^(?!.*wording)'), { covers: ENGINE }),
-  suite('gitops', 15, vitest('gitops'), { covers: ENGINE }),
+  ...eachFile('page', { minutes: 30 }),
+  suite('kill-tables', 10, vitest('slow', 'tests/operations/volume-swap.test.ts')),
+  suite('reasons', 10, vitest('reasons', '--testNamePattern=^(?!.*wording)')),
+  suite('gitops', 15, vitest('gitops')),
   suite('hosts', 120, vitest('hosts')),
   suite('store-crashes', 10, vitest('slow', 'tests/store/store-crash.test.ts'), { env: { STORE_CRASH_ROUNDS: '200' } }),
-  suite('job-faults', 30, node('tools/sequences.mjs', '--job-faults', '.'), { covers: ENGINE }),
+  suite('job-faults', 30, node('tools/sequences.mjs', '--job-faults', '.')),
   suite('model', 20, node('tools/simulate.mjs', '--model')),
   suite('mutations/simulator', 60, node('tools/planted-bugs.mjs')),
-  suite('mutations/sequences', 20, node('tools/sequences.mjs', '--plant-few', 'all'), { covers: ENGINE }),
+  suite('mutations/sequences', 20, node('tools/sequences.mjs', '--plant-few', 'all')),
   suite('drills', 120, node('tests/drills/matrix.mjs')),
   suite('conformance', 120, ['tools/conformance/run.sh']),
   suite('differential/node', 10, node('tools/differential/node.mjs')),
@@ -152,3 +142,39 @@ export const SUITES = [
     needs: ['PERDURE_UPSTREAM'],
   }),
 ];
+
+/** The release suite, which covers the shared engine together with CI. Keep its total below six hours. */
+const RELEASE = `search/sequences search/histories search/simulator search/store backups/changes backups/clouds
+  backups/in-place backups/step-faults backups/stories databases/migrate databases/rotate databases/witness
+  outages/outages cluster/operator e2e kill-tables model mutations/sequences store-crashes reasons
+  differential/node`.split(/\s+/);
+
+/** For each database's name in the name of a suite, its directories in src/operations/databases. */
+const DIRECTORIES = {
+  cassandra: ['cassandra'],
+  elasticsearch: ['elasticsearch'],
+  etcd: ['etcd'],
+  galera: ['galera', 'mariadb', 'mysql'],
+  kafka: ['kafka'],
+  'ledger-store': ['ledger-store'],
+  mariadb: ['mariadb', 'mysql'],
+  mongodb: ['mongodb'],
+  mysql: ['mysql'],
+  opensearch: ['opensearch', 'elasticsearch'],
+  patroni: ['patroni', 'postgresql'],
+  postgresql: ['postgresql'],
+  rabbitmq: ['rabbitmq'],
+  redis: ['redis'],
+  sentinel: ['redis'],
+  zookeeper: ['zookeeper'],
+};
+
+/** Adds the source that a suite's result depends on, and why a release needs that result, if it does. */
+function withScope(each) {
+  const own = Object.entries(DIRECTORIES).flatMap(([word, names]) => (each.name.includes(word) ? names : []));
+  const covers = [...new Set(own)].map((name) => `src/operations/databases/${name}`);
+  if (covers.length > 0) return { ...each, covers, needed: 'database' };
+  return { ...each, covers: PRODUCT, needed: RELEASE.includes(each.name) ? 'release' : undefined };
+}
+
+export const SUITES = ALL.map(withScope);

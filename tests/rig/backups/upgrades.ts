@@ -1,12 +1,12 @@
 import { readFileSync, writeFileSync } from 'node:fs';
-import { RECORDED_RUN } from '../trials/result.ts';
+import { IS_RECORDED } from '../trials/result.ts';
 
 const FILE = new URL('../../backups/upgrades.json', import.meta.url);
 
 /** Records an upgrade of a real server for the table of databases. Call it after the test's last assertion. */
 export function recordUpgrade(profile: string, from: string, to: string): void {
-  if (RECORDED_RUN === undefined) return;
-  const upgrade = { profile, from, to, ...RECORDED_RUN };
+  if (!IS_RECORDED) return;
+  const upgrade = { profile, from, to };
   const others = JSON.parse(readFileSync(FILE, 'utf8')).filter(
     (each) => each.profile !== profile || each.from !== from || each.to !== to,
   );

@@ -1,4 +1,4 @@
-// What was proved on real servers. The manual's table of supported databases is generated from these files.
+// What each trial has tested, and on which versions, for the manual's table. tests/verified.json says whether that counts.
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { afterAll, afterEach } from 'vitest';
@@ -6,8 +6,8 @@ import { fingerprintOf } from '../../../tools/profile-fingerprint.mjs';
 
 const results = join(import.meta.dirname, '../../databases/results');
 
-/** The commit, date and source of this run. Only `npm run verify` sets it, so no narrowed run becomes a claim. */
-export const RECORDED_RUN = process.env.PERDURE_RECORD ? JSON.parse(process.env.PERDURE_RECORD) : undefined;
+/** Only `npm run verify` sets this, so no narrowed run becomes a claim. */
+export const IS_RECORDED = process.env.PERDURE_RECORD !== undefined;
 
 interface Claim {
   readonly profile: string;
@@ -27,9 +27,9 @@ export function writeResult(
   test: string,
   fingerprint: string,
 ): void {
-  if (RECORDED_RUN === undefined) return;
+  if (!IS_RECORDED) return;
   mkdirSync(results, { recursive: true });
-  const result = { profile, variant, folder, test, versions, tested, fingerprint, ...RECORDED_RUN };
+  const result = { profile, variant, folder, test, versions, tested, fingerprint };
   writeFileSync(
     join(results, `${variant ? `${profile}.${variant}` : profile}.json`),
     `${JSON.stringify(result, null, 2)}\n`,
