@@ -148,11 +148,11 @@ spec:
                 timeout:
                   description: "A run fails after this long. Default: 24h. A duration such as 90m or 30d."
                   type: string
-                  pattern: ^([0-9]{1,6}[smhdw])+$
+                  pattern: ^(0|(([0-9]{1,9}(\.[0-9]{1,9})?)(ms|[smhdw]))+)$
                 pendingTimeout:
                   description: "How long a mover or a restored pod may lack a node, volume or image. Default: 10m. A duration such as 90m or 30d."
                   type: string
-                  pattern: ^([0-9]{1,6}[smhdw])+$
+                  pattern: ^(0|(([0-9]{1,9}(\.[0-9]{1,9})?)(ms|[smhdw]))+)$
                 suspend:
                   description: Start no run.
                   type: boolean
@@ -226,7 +226,7 @@ spec:
                     age:
                       description: The backups that a restore to any time in this period needs stay too. A duration such as 90m or 30d.
                       type: string
-                      pattern: ^([0-9]{1,6}[smhdw])+$
+                      pattern: ^(0|(([0-9]{1,9}(\.[0-9]{1,9})?)(ms|[smhdw]))+)$
                     acceptChanges:
                       description: Backups after which the data shrank or was replaced on purpose. They and the earlier backups of their data then age out.
                       type: array
@@ -239,11 +239,11 @@ spec:
                     rpo:
                       description: How old the newest data in the store may be. A duration such as 90m or 30d.
                       type: string
-                      pattern: ^([0-9]{1,6}[smhdw])+$
+                      pattern: ^(0|(([0-9]{1,9}(\.[0-9]{1,9})?)(ms|[smhdw]))+)$
                     rto:
                       description: How long a restore test may take. A duration such as 90m or 30d.
                       type: string
-                      pattern: ^([0-9]{1,6}[smhdw])+$
+                      pattern: ^(0|(([0-9]{1,9}(\.[0-9]{1,9})?)(ms|[smhdw]))+)$
               required:
                 - store
                 - serviceAccountName

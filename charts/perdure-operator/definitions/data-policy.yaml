@@ -880,13 +880,13 @@ spec:
                         description: The command that overrides the hold once.
                         type: string
                 conditions:
-                  description: Settled is true when nothing is left to do. ServicesKept is true when the role Services exist. Healthy is true when every member answered and the database has no problem. Guarded is present, and false, while the webhooks do not cover the policy. Located is present, and false, while an outdated CRD cannot store where the data is. Ready, Reconciling and Stalled summarize them for GitOps tools.
+                  description: Settled is true when nothing is left to do. ServicesKept is true when the role Services exist. Healthy is true when every member answered and the database has no problem. Guarded is present, and false, while the webhooks do not cover the policy. Ready, Reconciling and Stalled summarize them for GitOps tools.
                   type: array
                   items:
                     type: object
                     properties:
                       type:
-                        description: Settled, ServicesKept, Healthy, Guarded, Located, Ready, Reconciling or Stalled.
+                        description: Settled, ServicesKept, Healthy, Guarded, Ready, Reconciling or Stalled.
                         type: string
                       status:
                         description: True or False. Healthy and Ready can also be Unknown.
