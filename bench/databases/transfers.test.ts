@@ -120,7 +120,7 @@ it.for(GIGABYTES)('a move between nodes, %d GB', async (gigabytes) => {
     '--member=0',
     '--node',
     await site.otherNode(kube),
-    '--allow-downtime',
+    '--accept=downtime',
   ];
   await timed('move', gigabytes, () => perdure(...move));
   await untilReady(kube);

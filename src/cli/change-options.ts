@@ -5,7 +5,6 @@ import { BUCKET_FORMS } from '../operations/backup/stores/clouds.ts';
 import { durationOf, withMoverOptions } from './backup-options.ts';
 import { withAccept, withCommon } from './common.ts';
 import { UserError } from './output.ts';
-import { OverrideOption } from './override-option.ts';
 
 export const BACKUP_TO = `a directory, ${BUCKET_FORMS}, restic:REPOSITORY or pvc:CLAIM; default: the BackupSchedule's store, or a new claim`;
 export const BACKUP_KEY = "encrypt the backup with this private age key; default: the BackupSchedule's key";
@@ -24,19 +23,12 @@ export const withShared = (command: Command): Command =>
     .option('--context <context>', 'the kubeconfig context to use')
     .option('--kubeconfig <file>', 'the kubeconfig to use; default: $KUBECONFIG, then the local cluster');
 
-export const restarting = (command: Command): Command =>
-  withShared(
-    command
-      .addOption(new OverrideOption('--allow-downtime', 'downtime'))
-      .addOption(new OverrideOption('--accept-risks', 'side-effects'))
-      .addOption(new OverrideOption('--trust-roles', 'role-reset')),
-  );
-
 export const copying = (command: Command): Command =>
-  restarting(
-    withMoverOptions(command)
-      .option('--checksums', 'compare the contents of all copied files while the member is down')
-      .option('--direct', 'the same as --transfer direct'),
+  withShared(
+    withMoverOptions(command).option(
+      '--checksums',
+      'compare the contents of all copied files while the member is down',
+    ),
   );
 
 export function setName(argument: string): string {

@@ -4,11 +4,10 @@ import type { Command } from 'commander';
 import type { ChangeResult, Manifest } from '../operations/index.ts';
 import { withInCluster } from './backup-options.ts';
 import type { Options } from './change.ts';
-import { copying, restarting, SET, setName, withShared } from './change-options.ts';
+import { copying, SET, setName, withShared } from './change-options.ts';
 import { withCommon } from './common.ts';
 import { registerMigrate } from './migrate.ts';
 import { UserError } from './output.ts';
-import { OverrideOption } from './override-option.ts';
 import { registerUpgrade } from './upgrade.ts';
 
 function podName(argument: string): { readonly name: string; readonly member: string } {
@@ -101,7 +100,7 @@ export function registerChanges(program: Command): void {
       .option('--member <member>', 'only this ordinal or pod')
       .option('--claim <template>', 'only this volumeClaimTemplate or named claim'),
   ).action(action('move'));
-  restarting(
+  withShared(
     withInCluster(program.command('recreate'))
       .description("apply changes to a StatefulSet's immutable fields, and keep its pods and claims")
       .argument('[set]', `${SET}; default: each StatefulSet in the manifests`)
@@ -109,18 +108,16 @@ export function registerChanges(program: Command): void {
         '-f, --filename <path>',
         'a file, a directory, or - for standard input; other kinds are ignored; may be repeated',
         (path: string, before: readonly string[] = []) => [...before, path],
-      )
-      .addOption(new OverrideOption('--allow-unmount', 'unmounted-files', 'dropped-files')),
+      ),
   ).action(recreate);
-  restarting(
+  withShared(
     withInCluster(program.command('rebuild'))
       .description('give a replica a new volume, and copy the data from the leader')
       .argument('<pod>', 'pod/NAME')
       .option(
         '--claim <templates>',
         "the volumeClaimTemplates with the database's files, separated by commas, if there are several",
-      )
-      .addOption(new OverrideOption('--discard', 'replica-data', 'later-writes')),
+      ),
   ).action(action('rebuild'));
   withShared(
     withInCluster(program.command('switchover'))

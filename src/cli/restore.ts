@@ -5,7 +5,6 @@ import { exitStatusOf } from '../operations/protect/verdict.ts';
 import { reporting, type SharedOptions, withSharedOptions } from './backup-options.ts';
 import { volumeLayoutOption, withAccept, withCommon } from './common.ts';
 import { UserError } from './output.ts';
-import { OverrideOption } from './override-option.ts';
 import type { ReachOptions } from './reach.ts';
 import { isVerbose, minorStepsOf } from './restore-detail.ts';
 
@@ -51,7 +50,6 @@ export function registerRestore(program: Command): void {
       '--overwrite',
       'with --in-place: save the existing volumes to the store and overwrite them, if there is no room for new ones',
     )
-    .addOption(new OverrideOption('--discard', 'replica-data', 'later-writes'))
     .option(
       '--old-secrets',
       "go back to the backup's Secrets, which makes the passwords and tokens of its time valid again",

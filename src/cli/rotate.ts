@@ -3,7 +3,7 @@ import { text } from 'node:stream/consumers';
 import type { Command } from 'commander';
 import { withInCluster } from './backup-options.ts';
 import type { Options } from './change.ts';
-import { restarting, SET, setName } from './change-options.ts';
+import { SET, setName, withShared } from './change-options.ts';
 import { UserError } from './output.ts';
 
 interface RotateFlags extends Options {
@@ -37,7 +37,7 @@ async function action(argument: string, options: RotateFlags, command: Command):
 }
 
 export function registerRotate(program: Command): void {
-  restarting(
+  withShared(
     withInCluster(program.command('rotate'))
       .description('change a password in the database and in its Secret, and restart the members that need it')
       .argument('<set>', SET)

@@ -2,15 +2,12 @@ import type { Command } from 'commander';
 import type { RiskId } from '../operations/index.ts';
 import { withAccept, withCommon } from './common.ts';
 import { operate, printResult } from './operation.ts';
-import { OverrideOption } from './override-option.ts';
 import type { ReachOptions } from './reach.ts';
 
 interface Options extends ReachOptions {
   readonly namespace?: string;
   readonly allNamespaces?: boolean;
-  readonly force?: boolean;
   readonly store?: string;
-  readonly discard?: boolean;
   readonly dryRun?: boolean;
   readonly accept?: readonly RiskId[];
 }
@@ -34,12 +31,10 @@ export function registerVolumes(program: Command): void {
     subcommand('use', 'stop a workload or member, and start it on kept volumes; its present ones are kept in turn'),
   )
     .argument('<name>', NAME)
-    .addOption(new OverrideOption('--discard', 'replica-data', 'volatile-data', 'later-writes'))
     .option('--dry-run', 'make the checks, print the steps and the downtime, and change nothing')
     .action(use);
   withAccept(subcommand('release', 'delete kept volumes'))
     .argument('<name>', NAME)
-    .addOption(new OverrideOption('--force', 'only-copy'))
     .option('--store <store>', 'where the safety copy of a restore is; default: where it was written')
     .option('--dry-run', 'check the proof, print the claims, and delete nothing')
     .action(release);
@@ -89,10 +84,7 @@ async function use(name: string, options: Options, command: Command): Promise<vo
     const { namespace = own } = options;
     return {
       namespace,
-      ...(await useVolumes(
-        { namespace, name, discard: options.discard, accept: options.accept, dryRun: options.dryRun },
-        context,
-      )),
+      ...(await useVolumes({ namespace, name, accept: options.accept, dryRun: options.dryRun }, context)),
     };
   });
   const { namespace, workload, kept, plan } = result;
@@ -110,7 +102,6 @@ async function release(name: string, options: Options, command: Command): Promis
       {
         namespace: options.namespace ?? own,
         name,
-        force: options.force,
         store: options.store,
         accept: options.accept,
         dryRun: options.dryRun,

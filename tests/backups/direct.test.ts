@@ -67,7 +67,7 @@ describe.skipIf(!canRun)('the direct path', () => {
       '--member=0',
       '--node',
       await site.otherNode(kube),
-      '--allow-downtime',
+      '--accept=downtime',
     );
     await untilReady(kube);
     await expectCopy(name, digest, expected);
@@ -132,7 +132,7 @@ describe.skipIf(!canRun)('the direct path', () => {
         '--member=0',
         '--node',
         await site.otherNode(kube),
-        '--allow-downtime',
+        '--accept=downtime',
       );
     } finally {
       tcpdump.kill();

@@ -86,7 +86,7 @@ describe.skipIf(!canRun)('--in-cluster', () => {
 
   it('cancels a move whose Job is deleted, and finishes one whose pod is killed', async () => {
     const node = await site.otherNode(kube);
-    const move = ['move', 'sts/db', '--member=0', '--node', node, '--allow-downtime', ...FLAGS];
+    const move = ['move', 'sts/db', '--member=0', '--node', node, '--accept=downtime', ...FLAGS];
     const { done } = await runUntil(move, 'copy data-db-0');
     await jobs.ok(['delete', 'jobs', '--all']);
     expect(await done).toMatchObject({ code: 1, stderr: expect.stringContaining('the Job was deleted') });

@@ -125,7 +125,7 @@ describe.skipIf(!canRun || !hasPostgres).concurrent('a restore in place', { time
     await expect(shop.run(['restore', safetyCopy, '--in-place'])).rejects.toThrow('each report being the leader');
     // With two leaders, it cannot compare the accounts.
     await expect(shop.run(['restore', safetyCopy, '--in-place', '--no-verify'])).rejects.toMatchObject({ code: 2 });
-    await expect(shop.run(['rebuild', 'pod/db-1', '--dry-run', '--accept-risks'])).rejects.toThrow(
+    await expect(shop.run(['rebuild', 'pod/db-1', '--dry-run', '--accept=side-effects'])).rejects.toThrow(
       'make it a replica again',
     );
   });

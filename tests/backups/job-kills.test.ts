@@ -98,7 +98,7 @@ const COMMANDS = {
     const nodeOf = async () => (await shop.pod('db-0')).spec.nodeName;
     const [from, { items }] = [await nodeOf(), await shop.api.list(NODES)];
     const to = items.map(({ metadata }) => metadata.name).find((name) => name !== from);
-    const args = ['move', 'sts/db', '--member=0', `--node=${to}`, '--allow-downtime', '--transfer=direct'];
+    const args = ['move', 'sts/db', '--member=0', `--node=${to}`, '--accept=downtime', '--transfer=direct'];
     return [args, async () => (await nodeOf()) === to];
   },
   upgrade: async (shop) => [

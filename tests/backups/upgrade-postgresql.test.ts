@@ -99,9 +99,9 @@ describe.skipIf(!canRun || !IMAGES.every(canBuild))(
       await shop.sql("create collation own (locale = 'C'); create index sorted on witness (value collate own)");
       const state = () => shop.sql("select pg_relation_filenode('sorted')");
       const before = await state();
-      await shop.run(command(shop, '--image=postgres:13-alpine', '--no-backup', '--allow-downtime'));
+      await shop.run(command(shop, '--image=postgres:13-alpine', '--no-backup', '--accept=downtime'));
 
-      const other = command(shop, '--image=postgres:13-other', '--allow-downtime');
+      const other = command(shop, '--image=postgres:13-other', '--accept=downtime');
       await expect(shop.run(other)).rejects.toThrow(/not changed.*C library is glibc 9\.9.*--accept sort-order/);
       expect([await state(), await shop.names(PODS)]).toEqual([before, ['db-0']]);
       await shop.run([...other, '--accept=sort-order']);

@@ -147,7 +147,7 @@ it.skipIf(!canRun)('an upgrade of MySQL locks out no account', async ({ skip, on
   const stage = new Stage(cluster, await connect(cluster), { ...mysql, image: 'mysql:8.4.2', adapt });
   await stage.api.create(STORAGE_CLASSES, storageClassOf(cluster, false));
   await stage.install();
-  const where = ['--kubeconfig', cluster.kubeconfig, '-n', stage.kube.namespace, '--dry-run', '--allow-downtime'];
+  const where = ['--kubeconfig', cluster.kubeconfig, '-n', stage.kube.namespace, '--dry-run', '--accept=downtime'];
   const plan = (...more: string[]) => perdure('upgrade', 'sts/mysql', '--image=mysql:9.6.0', ...where, ...more);
   await sql(stage, 'mysql-0', "CREATE USER app IDENTIFIED WITH mysql_native_password BY 'secret'");
   await expect(plan()).rejects.toThrow("'app'@'%' could no longer log in");

@@ -102,7 +102,7 @@ async function expectOtherWays(subject: Subject, kube: Kube, path: string, kept:
     'volumes',
     'use',
     kept,
-    '--discard',
+    '--accept=replica-data,later-writes',
     '-o',
     'json',
     '-n',

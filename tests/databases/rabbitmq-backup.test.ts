@@ -96,7 +96,7 @@ describe.skipIf(!kubectl || !image)('the backup of RabbitMQ', () => {
       `--image=rabbitmq:${VERSION}0`,
       `--backup-to=${rig.store()}`,
       '--dry-run',
-      '--allow-downtime',
+      '--accept=downtime',
       '--kubeconfig',
       kube.kubeconfig,
       '-o',

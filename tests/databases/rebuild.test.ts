@@ -130,7 +130,7 @@ describe.skipIf(!kubectl || process.getuid() !== 0)('perdure rebuild', { timeout
       await sql(stage, other, 'START REPLICA');
     });
 
-    it('needs --discard for errant transactions, and finds an account if no replica is connected', async () => {
+    it('needs --accept for errant transactions, and finds an account if no replica is connected', async () => {
       const before = await volumes();
       await onReplica('CREATE DATABASE errant');
       // Without GTIDs, MySQL keeps no record of such a write.
@@ -139,7 +139,7 @@ describe.skipIf(!kubectl || process.getuid() !== 0)('perdure rebuild', { timeout
       const semiSync = isMysql ? 'rpl_semi_sync_source_enabled' : 'rpl_semi_sync_master_enabled';
       await sql(stage, primary, `SET GLOBAL ${semiSync} = 0`);
       for (const pod of [other, replica]) await sql(stage, pod, 'STOP REPLICA');
-      const { code, stderr } = await rebuild(['--discard']);
+      const { code, stderr } = await rebuild(['--accept=replica-data,later-writes']);
       await sql(stage, primary, `SET GLOBAL ${semiSync} = 1`);
       await sql(stage, other, 'START REPLICA');
       expect(code, stderr).toBe(0);
@@ -150,7 +150,7 @@ describe.skipIf(!kubectl || process.getuid() !== 0)('perdure rebuild', { timeout
     it('replaces a replica that cannot start', async () => {
       const before = await volumes();
       await stage.faults.restart(replica, 'rm data/ibdata1 data/mysql.ibd data/undo_00* || :');
-      const { code, stderr } = await rebuild(['--discard']);
+      const { code, stderr } = await rebuild(['--accept=replica-data,later-writes']);
       expect(code, stderr).toBe(0);
       await expectRebuilt(before);
     });

@@ -212,7 +212,7 @@ async function expectWhole(members = Object.keys(acknowledged)) {
 
 async function expectTidy({ isRebuilt = false } = {}) {
   for (const { name } of await run(listKeptVolumes))
-    await run(releaseVolumes, { name, force: isRebuilt || name.endsWith('-new') });
+    await run(releaseVolumes, { name, accept: isRebuilt || name.endsWith('-new') ? ['only-copy'] : [] });
   await cluster.advance(5000);
   const members = Object.keys(acknowledged);
   const volumes = (await cluster.client.list(VOLUMES)).items.filter(
@@ -723,10 +723,10 @@ describe('move', () => {
     const [{ name, claims }] = await run(listKeptVolumes);
     await expect(run(releaseVolumes, { name })).rejects.toThrow('--accept only-copy');
     await expectRefused(useVolumes, { name }, 'may have accepted writes');
-    const { kept } = await run(useVolumes, { name, discard: true });
+    const { kept } = await run(useVolumes, { name, accept: ['replica-data', 'volatile-data', 'later-writes'] });
     expect((await get(CLAIMS, 'data-db-1')).spec.volumeName).toBe(claims[0].volume);
     await expect(run(releaseVolumes, { name: kept })).rejects.toThrow('may have data');
-    await run(releaseVolumes, { name: kept, force: true });
+    await run(releaseVolumes, { name: kept, accept: ['only-copy'] });
     await expectTidy();
   });
 
@@ -861,7 +861,7 @@ it('restarts no member of a set whose leader was changed by hand, unless its rol
   );
   const options = { storageClass: 'fast', dryRun: true };
   await expect(run(move, options, withoutTerms)).rejects.toThrow('--accept role-reset');
-  expect((await run(move, { ...options, trustRoles: true }, withoutTerms)).downtime).toBe('writes');
+  expect((await run(move, { ...options, accept: ['role-reset'] }, withoutTerms)).downtime).toBe('writes');
 });
 
 it.each([
@@ -1205,7 +1205,9 @@ describe('after a run that failed', () => {
     await install(POSTGRES);
     await expect(run(move, { ...FAST, ...HURRIED }, emptied)).rejects.toThrow('accept its loss');
     const { name } = (await run(listKeptVolumes)).find(({ reason }) => reason.startsWith('db-1'));
-    await expect(run(useVolumes, { name, discard: true }, emptied)).rejects.toThrow('has served');
+    await expect(
+      run(useVolumes, { name, accept: ['replica-data', 'volatile-data', 'later-writes'] }, emptied),
+    ).rejects.toThrow('has served');
     await expect(run(releaseVolumes, { name })).rejects.toThrow('has lost data');
   });
 
@@ -1217,7 +1219,7 @@ describe('after a run that failed', () => {
     const [{ name }] = await run(listKeptVolumes);
     await expect(run(releaseVolumes, { name })).rejects.toThrow('--accept only-copy');
     await expect(run(useVolumes, { name }, emptied)).rejects.toThrow('--accept later-writes');
-    await run(useVolumes, { name, discard: true }, emptied);
+    await run(useVolumes, { name, accept: ['replica-data', 'volatile-data', 'later-writes'] }, emptied);
     const { history, losses } = await readLedger(cluster, { namespace, name: 'db' });
     expect(history).toEqual([]);
     expect(losses.flatMap(({ volumes }) => volumes)).not.toContain((await get(CLAIMS, 'data-db-0')).spec.volumeName);
@@ -1230,7 +1232,7 @@ describe('after a run that failed', () => {
     await cluster.client.patch(here(PODS), 'db-0', 'merge', { metadata: { annotations } });
     await cluster.advance(120_000);
     await expectRefused(useVolumes, { name }, '--accept later-writes');
-    await run(useVolumes, { name, discard: true });
+    await run(useVolumes, { name, accept: ['replica-data', 'volatile-data', 'later-writes'] });
     expect((await get(CLAIMS, 'data-db-0')).spec.storageClassName).toBe('standard');
   });
 
@@ -1242,7 +1244,7 @@ describe('after a run that failed', () => {
     await cluster.advance(30_000);
     await ready();
     await expect(run(releaseVolumes, { name })).rejects.toThrow('no longer has the volume');
-    await run(useVolumes, { name, discard: true }, asPostgres(String));
+    await run(useVolumes, { name, accept: ['replica-data', 'volatile-data', 'later-writes'] }, asPostgres(String));
     expect((await get(CLAIMS, 'data-db-0')).spec.storageClassName).toBe('standard');
   });
 
@@ -1255,7 +1257,9 @@ describe('after a run that failed', () => {
       signal: stop.signal,
     });
     const stop = new AbortController();
-    await expect(run(useVolumes, { name, discard: true }, impatient)).rejects.toThrow('lost');
+    await expect(
+      run(useVolumes, { name, accept: ['replica-data', 'volatile-data', 'later-writes'] }, impatient),
+    ).rejects.toThrow('lost');
     await expect(run(releaseVolumes, { name: (await run(listKeptVolumes))[0].name })).rejects.toThrow(
       '--accept only-copy',
     );
@@ -1323,7 +1327,11 @@ describe('after a run that failed', () => {
     await cluster.waitFor(here(DATA_POLICIES), 'db', ({ status }) => status.history[0].lost !== undefined);
     const [{ name }] = await run(listKeptVolumes);
     await expect(run(useVolumes, { name }, guarded)).rejects.toThrow('--accept later-writes');
-    const { kept } = await run(useVolumes, { name, discard: true }, guarded);
+    const { kept } = await run(
+      useVolumes,
+      { name, accept: ['replica-data', 'volatile-data', 'later-writes'] },
+      guarded,
+    );
     expect((await get(CLAIMS, 'data-db-0')).spec.storageClassName).toBe('standard');
     await cluster.waitFor(here(DATA_POLICIES), 'db', ({ status }) => status.history[0].lost === undefined);
     expect(Object.keys((await get(DATA_POLICIES)).metadata.annotations)).toEqual(['perdure.dev/watched-journal']);
@@ -1540,7 +1548,7 @@ describe('a restart with side effects is refused', () => {
     const { spec } = await cluster.client.patch(here(PODS), 'db-0', 'json', added);
     const taint = (key) =>
       cluster.client.patch(NODES, spec.nodeName, 'merge', { spec: { taints: [{ key, effect: 'NoSchedule' }] } });
-    const request = { manifest: workload({ podManagementPolicy: 'Parallel' }), allowDowntime: true, dryRun: true };
+    const request = { manifest: workload({ podManagementPolicy: 'Parallel' }), accept: ['downtime'], dryRun: true };
     await taint('template');
     await expectRefused(recreate, request, 'no node that db-0');
     await taint('admission');
@@ -1552,7 +1560,7 @@ describe('a restart with side effects is refused', () => {
     await applyAsHelm(workload({ updateStrategy: { type: 'OnDelete' }, image: 'app:2' }));
     await cluster.advance(5000);
     await expectRefused(move, { storageClass: 'fast' }, "from app:1 to the template's app:2");
-    expect((await run(move, { storageClass: 'fast', acceptRisks: true, dryRun: true })).risks.join()).toContain(
+    expect((await run(move, { storageClass: 'fast', accept: ['side-effects'], dryRun: true })).risks.join()).toContain(
       'app:2',
     );
   });

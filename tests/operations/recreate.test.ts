@@ -96,7 +96,7 @@ describe('files that are not on a claim', () => {
     await expect(plan({ ...RESTART, mounts })).rejects.toThrow(
       /nothing was changed.* at \/data.*--accept (dropped|unmounted)-files/,
     );
-    await plan({ ...RESTART, mounts }, { allowUnmount: true });
+    await plan({ ...RESTART, mounts }, { accept: ['unmounted-files', 'dropped-files'] });
   });
 
   it('do not block if they are temporary, on another volume, or stay in their pod', async () => {

@@ -95,7 +95,7 @@ async function applyAsHelm(...objects) {
   for (const each of objects)
     await cluster.client.patch(here(RESOURCES[each.kind]), each.metadata.name, 'apply', each, undefined, {
       fieldManager: 'helm',
-      force: each.metadata.name.startsWith('perdure-'),
+      accept: each.metadata.name.startsWith('perdure-') ? ['only-copy'] : [],
     });
 }
 const ready = () =>
@@ -163,7 +163,7 @@ async function inService() {
 
 /** Once the kept volumes are released, nothing else remains, and no volume is retained. */
 async function expectTidy() {
-  for (const { name } of await kept()) await run(releaseVolumes, { name, force: true });
+  for (const { name } of await kept()) await run(releaseVolumes, { name, accept: ['only-copy'] });
   await cluster.advance(5000);
   const volumes = (await cluster.client.list(VOLUMES)).items.filter(
     ({ spec }) => spec.claimRef.namespace === namespace,
@@ -254,7 +254,7 @@ describe('after every write', { timeout: 1_200_000 }, () => {
       expect(await inService(), `write ${count}`).toEqual(LATER);
       expect((await get(STATEFUL_SETS)).spec).toMatchObject(DELETING);
       // The volumes of the unfinished restore may have taken writes, so they have no proof.
-      for (const { name } of await kept()) await run(releaseVolumes, { name, force: true });
+      for (const { name } of await kept()) await run(releaseVolumes, { name, accept: ['only-copy'] });
       await run(restore, inPlace());
       expect(await inService(), `write ${count}`).toEqual(SAVED);
       await expectTidy();
@@ -535,7 +535,7 @@ describe('kept volumes', () => {
     await expect(run(releaseVolumes, { name })).rejects.toThrow('no longer has the volume');
     await cluster.client.delete(here(STATEFUL_SETS), 'db');
     await expect(run(releaseVolumes, { name })).rejects.toThrow('may have its only usable data');
-    expect((await run(releaseVolumes, { name, force: true })).deleted).toHaveLength(2);
+    expect((await run(releaseVolumes, { name, accept: ['only-copy'] })).deleted).toHaveLength(2);
   });
 
   it('stop nothing if one of them is gone', async () => {
@@ -672,14 +672,14 @@ describe('a database with data that its claims may lack', () => {
     ['is not known whether', () => reportPersistence('unknown')],
     ['keeps data in /tmp', moveToEmptyDir],
     ['did not report where', () => changeProfile({ backup: { ...spec.backup, survey: ['simulated', 'broken'] } })],
-  ] as const)('is stopped only with --discard if it %s', async ([reason, arrange]) => {
+  ] as const)('is stopped only with --accept if it %s', async ([reason, arrange]) => {
     await arrange();
     const before = [await list(PODS), await kept()];
     await expect(run(useVolumes, { name }, withProfile)).rejects.toThrow(
       new RegExp(`${reason}.*perdure backup sts/db.*--accept volatile-data`),
     );
     expect([await list(PODS), await kept()]).toEqual(before);
-    await run(useVolumes, { name, discard: true }, withProfile);
+    await run(useVolumes, { name, accept: ['replica-data', 'volatile-data', 'later-writes'] }, withProfile);
     expect(await inService()).toEqual(LATER);
   });
 
@@ -702,7 +702,7 @@ describe('a database with data that its claims may lack', () => {
 
   it('only causes a warning during an unfinished swap', async () => {
     await reportPersistence('false');
-    await killedAfter(4, useVolumes, { name, discard: true });
+    await killedAfter(4, useVolumes, { name, accept: ['replica-data', 'volatile-data', 'later-writes'] });
     expect((await run(useVolumes, { name }, withProfile)).warnings.join()).toContain('does not persist its data');
   });
 });
@@ -974,7 +974,7 @@ describe('the writes that older data has replaced', () => {
     await ready();
     const { kept: name } = await run(useVolumes, { name: first });
     await expect(run(releaseVolumes, { name })).rejects.toThrow('no safety copy was made');
-    await run(releaseVolumes, { name, force: true });
+    await run(releaseVolumes, { name, accept: ['only-copy'] });
     await expect(run(releaseVolumes, { name: second })).rejects.toThrow('may have data');
   });
 });
@@ -1033,6 +1033,6 @@ it('has the schedule take a backup of the volumes that return', async () => {
     backup: { schedule: '0 3 * * *' },
   };
   await cluster.client.create(here(BACKUP_SCHEDULES), { metadata: { name: 'db' }, spec });
-  await run(useVolumes, { name: keptVolumes, discard: true });
+  await run(useVolumes, { name: keptVolumes, accept: ['replica-data', 'volatile-data', 'later-writes'] });
   expect((await get(BACKUP_SCHEDULES)).metadata.annotations).toHaveProperty([RUN_NOW_ANNOTATION]);
 });

@@ -28,7 +28,16 @@ const FOLDER = join(import.meta.dirname, 'command-line');
 /** Flags that the command line rejects without another one. */
 const NEEDS: Readonly<Record<string, string>> = { '--credentials-from': '--in-cluster' };
 /** The changelog has the upgrade step for each. */
-const WITHDRAWN_FLAGS = ['--file'];
+const WITHDRAWN_FLAGS = [
+  '--file',
+  '--direct',
+  '--allow-downtime',
+  '--accept-risks',
+  '--trust-roles',
+  '--allow-unmount',
+  '--discard',
+  '--force',
+];
 /** Defaults that were unsafe. The changelog has the upgrade step. */
 const WITHDRAWN_DEFAULTS = ['perdure-backups'];
 

@@ -114,7 +114,7 @@ it('keeps a recorded loss until the member is back on its old volume', () =>
     const [name] = await kept();
     await expect(run(upgrade, { image: 'postgres:16.2', store: false })).rejects.toThrow('came back empty');
     await expect(run(releaseVolumes, { name })).rejects.toThrow('--accept only-copy');
-    await run(useVolumes, { name, discard: true });
+    await run(useVolumes, { name, accept: ['replica-data', 'volatile-data', 'later-writes'] });
     expect(served()).toEqual(rows[0]);
     await run(upgrade, { image: 'postgres:16.2', store: false });
   }));

@@ -89,10 +89,7 @@ export function commandIn(line, scene) {
 export function acceptanceIn(text) {
   // The simulated user never accepts downtime.
   const accept = [...text.matchAll(/--accept (?!downtime)([a-z-]+)/g)].map(([, id]) => id);
-  const flags = ['discard', 'force'].filter((flag) => accept.length === 0 && text.includes(`--${flag}`));
-  return accept.length + flags.length === 0
-    ? null
-    : { accept, ...Object.fromEntries(flags.map((flag) => [flag, true])) };
+  return accept.length === 0 ? null : { accept };
 }
 
 /** The commands that some output tells the user to run in order to get a database back, last first. */

@@ -158,7 +158,7 @@ export class Sequence {
       (each) => each.command === 'overwrite',
     );
     process.denied = fault?.kind === 'deny' && fault.at === 0 ? fault.permission : null;
-    database.acceptsLoss = options.accept?.some((id) => LOSES_MEMORY.includes(id)) || options.discard;
+    database.acceptsLoss = options.accept?.some((id) => LOSES_MEMORY.includes(id));
     if (options.accept?.includes('data-loss')) oracle.lossEnded();
     database.hasStaleReader = false;
     const isAlone = !this.isCrowded && !scene.isUserDeleting && this.unfinished.length === 0;

@@ -1,7 +1,6 @@
 import type { Command, Option } from 'commander';
 import { exampleLines } from '../../src/cli/help/layout.ts';
 import { pageOf, pathOf, TASKS } from '../../src/cli/help/pages.ts';
-import { OverrideOption } from '../../src/cli/override-option.ts';
 import { createProgram } from '../../src/cli/program.ts';
 import { code, list, page, plain, table } from './markdown.ts';
 
@@ -119,16 +118,6 @@ function sectionOf(command: Command, described: Map<string, string>): string[] {
   ].filter((part) => part !== '');
 }
 
-function overrideRows(commands: readonly Command[]): string[][] {
-  const rows = new Map<string, string[]>();
-  for (const command of commands)
-    for (const option of command.options.filter((each) => each instanceof OverrideOption)) {
-      const key = `${code(option.flags)}\n${code(`--accept ${option.risks.join(',')}`)}`;
-      rows.set(key, [...(rows.get(key) ?? []), linkTo(command)]);
-    }
-  return [...rows].map(([key, links]) => [...key.split('\n'), links.join(', ')]);
-}
-
 export function cliPage(): string {
   const commands = commandsBelow(createProgram(''));
   const lines = commands.flatMap(optionsOf).map(({ line }) => line);
@@ -151,9 +140,6 @@ export function cliPage(): string {
     list(common),
     '## Exit codes',
     'Every command exits with 0 on success, and with 1 on an error, including invalid arguments and a refused or interrupted operation. Some use 2 and 3 for a verdict. The section of each command lists its exit statuses.',
-    '## Older override flags',
-    'These flags still work, but `--help` omits them because `--accept` with a [risk ID](risks.md) replaces them.',
-    table(['Flag', 'Same as', 'Commands'], overrideRows(commands)),
     '## Environment variables',
     table(['Variable', 'Effect'], VARIABLES),
     ...commands.flatMap((command) => sectionOf(command, described)),

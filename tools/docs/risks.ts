@@ -1,15 +1,12 @@
-import { olderFlagFor, RISKS, type RiskId } from '../../src/operations/custody/risks.ts';
+import { RISKS } from '../../src/operations/custody/risks.ts';
 import { code, page, table } from './markdown.ts';
 
 export const risksPage = (): string =>
   page('Risks that you can accept', 'src/operations/custody/risks.ts', [
     'A refusal that you may override names a risk ID. `--accept ID` accepts that risk for one run, and no other risk. Repeat the flag to accept several. In a program, pass `accept: [ID]`.',
     table(
-      ['ID', 'What may happen', 'Refused by', 'Also accepted by'],
-      Object.entries(RISKS).map(([id, { harm, commands }]) => {
-        const flag = olderFlagFor(id as RiskId) ?? '';
-        return [code(id), harm, commands, flag && code(flag)];
-      }),
+      ['ID', 'What may happen', 'Refused by'],
+      Object.entries(RISKS).map(([id, { harm, commands }]) => [code(id), harm, commands]),
     ),
-    '`volumes use --discard` also accepts `volatile-data`. Rollouts and drains run no command, so a DataPolicy has [its own overrides](../data-policies.md#override-a-hold).',
+    'Rollouts and drains run no command, so a DataPolicy has [its own overrides](../data-policies.md#override-a-hold).',
   ]);

@@ -3,8 +3,6 @@ import { join } from 'node:path';
 import type { Command } from 'commander';
 import { describe, expect, it } from 'vitest';
 import { commandsOf, parseOnly } from '../../../tests/rig/parse-only.ts';
-import { accepts, olderFlagFor, RISKS, type RiskId } from '../../operations/custody/risks.ts';
-import { OverrideOption } from '../override-option.ts';
 import { createProgram } from '../program.ts';
 import { pageOf, pathOf, TASKS } from './pages.ts';
 
@@ -81,21 +79,4 @@ it('documents each exit status that the file of a command sets', () => {
   });
   expect(found.filter(({ isDocumented }) => !isDocumented)).toEqual([]);
   expect(found).toContainEqual({ file: 'drill.ts', status: '3', isDocumented: true });
-});
-
-describe('flags that --accept replaces', () => {
-  const ids = Object.keys(RISKS) as RiskId[];
-  const older = new Set(ids.flatMap((id) => olderFlagFor(id) ?? []));
-  const accepting = named.filter(([, { options }]) => options.some(({ long }) => long === '--accept'));
-
-  it.for(accepting)('are not in the help of %s, and accept the risks that the reference names', ([name, command]) => {
-    for (const flag of older) expect(helpOf(command)).not.toContain(flag);
-    for (const option of command.options.filter(({ long }) => older.has(long!))) {
-      const accepted = ids.filter((id) => accepts({ [option.attributeName()]: true }, id));
-      // `useKeptVolumes` adds this one itself.
-      const more = name === 'perdure volumes use' ? ['volatile-data'] : [];
-      expect(option).toBeInstanceOf(OverrideOption);
-      expect([...(option as OverrideOption).risks].sort()).toEqual([...accepted, ...more].sort());
-    }
-  });
 });

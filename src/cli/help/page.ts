@@ -22,7 +22,7 @@ export interface Task {
 }
 
 export const SHARED_FLAGS: Groups = {
-  'Data transfer': '--transfer --direct --checksums --mover-image --pending-timeout',
+  'Data transfer': '--transfer --checksums --mover-image --pending-timeout',
   'Running as a Job': '--in-cluster --credentials-from',
   'Plan and confirmation': '--dry-run --yes --accept --timeout',
   Cluster: '--namespace --all-namespaces --context --kubeconfig --data-dir',

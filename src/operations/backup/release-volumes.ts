@@ -26,8 +26,6 @@ import { whyCopyIsUnproved } from './find-safety-copy.ts';
 import type { BackupStore } from './stores/store.ts';
 
 export interface ReleaseVolumesOptions extends VolumesOptions {
-  /** Releases the kept volumes even if nothing proves that the database has superseded them. */
-  readonly force?: boolean | undefined;
   /** The store that has the safety copy of volumes that a restore replaced. Default: the one that the restore used. */
   readonly store?: string | BackupStore | undefined;
 }

@@ -26,22 +26,6 @@ export interface ChangeOptions extends Acceptance {
    * if that is shorter, and otherwise for three minutes, or for this long if that is longer.
    */
   readonly timeoutMs?: number | undefined;
-  /**
-   * If true, a member may be stopped even if that makes the database unavailable. This option never permits data loss.
-   */
-  readonly allowDowntime?: boolean | undefined;
-  /**
-   * The user confirms that the members keep their roles when they restart. This skips the check `whyRolesMayRevert`.
-   * The risk is a startup script that makes the first member the leader again after a manual failover.
-   */
-  readonly trustRoles?: boolean | undefined;
-  /**
-   * Restarts a member despite these risks:
-   * - It may fail to come back.
-   * - Its image or settings may change.
-   * - If its replication was paused to preserve older data, the restart may resume replication.
-   */
-  readonly acceptRisks?: boolean | undefined;
 }
 
 export interface ChangePlan {

@@ -40,8 +40,6 @@ export interface RebuildOptions extends ChangeOptions {
   readonly member: string;
   /** The volumeClaimTemplates whose claims are replaced by empty ones. Required if there are several templates. */
   readonly claims?: readonly string[] | undefined;
-  /** If true, the member is rebuilt even if it may have data that the leader lacks. */
-  readonly discard?: boolean | undefined;
 }
 
 /**

@@ -42,11 +42,6 @@ import { capacityOf, planGrowth } from './volumes/grow.ts';
 export interface RecreateOptions extends ChangeOptions {
   /** The desired StatefulSet. Its name and replica count are ignored. */
   readonly manifest: KubeObject;
-  /**
-   * Accepts that some files are no longer at their current path. Claims are kept, but files in an emptyDir or in a
-   * container are deleted.
-   */
-  readonly allowUnmount?: boolean | undefined;
 }
 
 /** @throws OperationError if the members would start without their data */

@@ -95,7 +95,7 @@ export async function runChange(
   options: ChangeOptions,
   change: Change,
 ): Promise<ChangeResult> {
-  const { direct, transfer = direct ? 'direct' : undefined, moverImage } = options as CopyOptions;
+  const { transfer, moverImage } = options as CopyOptions;
   const context = accepting(lending(contextOf(given, { transfer, moverImage }), !options.dryRun), options);
   const { namespace, name, dryRun = false } = options;
   const { details, command } = change;

@@ -44,10 +44,7 @@ export interface VolumesOptions extends Acceptance {
   readonly dryRun?: boolean | undefined;
 }
 
-export interface UseVolumesOptions extends VolumesOptions {
-  /** Goes back to the kept volumes even if that may lose recent writes. */
-  readonly discard?: boolean | undefined;
-}
+export type UseVolumesOptions = VolumesOptions;
 
 export function isSwapping(set: VolumeSet, all: readonly VolumeSet[]): boolean {
   const neighbours = all.filter(({ namespace }) => namespace === set.namespace);

@@ -1,22 +1,11 @@
 // The risks that a user can accept for one run, with `--accept ID`. Every refusal that can be overridden names one.
 import { type Context, OperationError } from '../base/context.ts';
 
-/** The options that accepted a risk before risks had IDs. They keep their meaning. */
-const FLAGS = {
-  allowDowntime: '--allow-downtime',
-  acceptRisks: '--accept-risks',
-  trustRoles: '--trust-roles',
-  allowUnmount: '--allow-unmount',
-  discard: '--discard',
-  force: '--force',
-} as const;
-
 interface Risk {
   /** What may happen if the risk is accepted, for the manual. */
   readonly harm: string;
   /** The commands that refuse because of it. */
   readonly commands: string;
-  readonly option?: keyof typeof FLAGS;
 }
 
 const RESTARTS = 'every change that restarts a member';
@@ -25,27 +14,22 @@ export const RISKS = {
   downtime: {
     harm: 'A member stops although writes depend on it, such as the last synchronous replica. A disruption budget or DataPolicy still applies.',
     commands: RESTARTS,
-    option: 'allowDowntime',
   },
   'side-effects': {
     harm: 'A restarted member may not come back, may get another image or other settings, or may apply changes that it was holding back.',
     commands: `${RESTARTS}, \`restore --overwrite\``,
-    option: 'acceptRisks',
   },
   'role-reset': {
     harm: 'A restart may undo a manual failover, or leave two leaders for a while.',
     commands: RESTARTS,
-    option: 'trustRoles',
   },
   'unmounted-files': {
     harm: 'Some files on claims are no longer mounted where they were.',
     commands: '`recreate`',
-    option: 'allowUnmount',
   },
   'dropped-files': {
     harm: 'A restart deletes files that are not on a claim, such as those in an emptyDir.',
     commands: '`recreate`',
-    option: 'allowUnmount',
   },
   'broken-connections': {
     harm: 'Clients or other members can no longer reach a member through a Service, a NetworkPolicy or its DNS name.',
@@ -54,7 +38,6 @@ export const RISKS = {
   'replica-data': {
     harm: 'A replica loses data that the leader lacks.',
     commands: '`rebuild`, `upgrade`, `migrate`, `restore --in-place`, `volumes use`',
-    option: 'discard',
   },
   'volatile-data': {
     harm: 'A member stops although some of its data is only in memory or outside its claims, or a restore lacks the rows of unlogged or `MEMORY` tables. It has the effect of `rollout.allowDataLoss` for one run.',
@@ -67,7 +50,6 @@ export const RISKS = {
   'later-writes': {
     harm: 'Writes since the volumes were replaced, or since a leader started with other data, leave service. They stay on kept volumes, or beside the copy.',
     commands: '`volumes use`, a change that finishes an interrupted restart or migration',
-    option: 'discard',
   },
   'stale-replicas': {
     harm: 'Replicas in another StatefulSet go on serving the data that the primary had before.',
@@ -84,7 +66,6 @@ export const RISKS = {
   'only-copy': {
     harm: 'Kept volumes are deleted although they may hold the only copy of some data.',
     commands: '`volumes release`',
-    option: 'force',
   },
   'sort-order': {
     harm: 'A PostgreSQL image may sort text differently. Its indexes may give wrong results until the upgrade has rebuilt them.',
@@ -139,14 +120,7 @@ export interface Acceptance {
   readonly accept?: readonly RiskId[] | undefined;
 }
 
-type Options = Acceptance & { readonly [Option in keyof typeof FLAGS]?: boolean | undefined };
-
-const optionOf = (id: RiskId): Risk['option'] => (RISKS[id] as Risk).option;
-
-export function accepts(options: Options, id: RiskId): boolean {
-  const option = optionOf(id);
-  return options.accept?.includes(id) === true || (option !== undefined && options[option] === true);
-}
+export const accepts = ({ accept = [] }: Acceptance, id: RiskId): boolean => accept.includes(id);
 
 /** The words that tell the user how to accept a risk, such as `--accept downtime`. */
 export const flagFor = (id: RiskId): string => `--accept ${id}`;
@@ -167,17 +141,11 @@ export function reportPartial(context: Pick<Context, 'accepted' | 'warn' | 'harm
   else context.harm('lost-data', `${lack}. If that is expected, pass ${flagFor('partial-backup')}`);
 }
 
-/** The flag that accepted a risk before `--accept` existed, such as `--allow-downtime`. */
-export function olderFlagFor(id: RiskId): string | undefined {
-  const option = optionOf(id);
-  return option && FLAGS[option];
-}
-
 /**
  * Returns a context that carries the accepted risks to the code that stops members.
  * @throws OperationError if an ID is unknown
  */
-export function accepting(context: Context, options: Options): Context {
+export function accepting(context: Context, options: Acceptance): Context {
   const ids = Object.keys(RISKS) as RiskId[];
   const unknown = options.accept?.find((id) => !ids.includes(id));
   if (unknown !== undefined) throw new OperationError(`"${unknown}" is not a risk ID. Choose from: ${ids.join(', ')}`);

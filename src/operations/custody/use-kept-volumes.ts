@@ -198,8 +198,7 @@ async function putIntoService({ context, set: found, sets, takeOver, commit }: L
 }
 
 function contextFor(options: UseVolumesOptions, given: OperationContext): Context {
-  const accept = [...(options.accept ?? []), ...(options.discard ? (['volatile-data'] as const) : [])];
-  return accepting(lending(contextOf(given), !options.dryRun), { ...options, accept });
+  return accepting(lending(contextOf(given), !options.dryRun), options);
 }
 
 /** Makes the checks of `useWorkloadVolumes`, and returns their warnings. @throws OperationError */

@@ -92,7 +92,7 @@ function canSwapVolumes(set: StatefulSet, member: string, world: World): boolean
   const claims = claimsOfMember(facts, member, world);
   const data = reportsOf(set, world);
   // Offer no fix if the leader is not the first member. Startup scripts often make the first member the leader, so a
-  // restart could leave two leaders, and the command may require --trust-roles (see `whyRolesMayRevert`). Quorum-based
+  // restart could leave two leaders, and the command may require --accept role-reset (see `whyRolesMayRevert`). Quorum-based
   // databases elect their leader, and are exempt.
   const keepsRoles =
     data?.votes ||

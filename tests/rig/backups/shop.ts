@@ -88,7 +88,7 @@ class Shop extends Database {
     if (this.#hasWriter) await this.expectWrites();
     for (const { name, reason } of (await this.run(['volumes', 'kept'])).kept) {
       const isFromUndo = name.endsWith('-new') || reason.endsWith('undone') || reason.startsWith('replaced by db-');
-      await this.run(['volumes', 'release', name, ...(isFromUndo ? ['--force'] : [])]);
+      await this.run(['volumes', 'release', name, ...(isFromUndo ? ['--accept=only-copy'] : [])]);
     }
     expect([await this.names(PERSISTENT_VOLUME_CLAIMS), await this.names(PODS)]).toEqual([['data-db-0'], ['db-0']]);
   }

@@ -57,8 +57,6 @@ export interface RestoreOptions extends BackupChoice, TargetOptions, MoverOption
   readonly verify?: boolean | undefined;
   /** With `inPlace`: saves the existing volumes to the store and overwrites them, instead of filling new ones. */
   readonly overwrite?: boolean | undefined;
-  /** With `inPlace`: accepts the loss of data that only a running replica has. */
-  readonly discard?: boolean | undefined;
   /**
    * An in-place restore keeps the old volumes, and also backs them up to the store. Set this to false to skip that
    * backup. If the old volumes cannot be kept and have to be overwritten, they are backed up regardless.

@@ -37,8 +37,6 @@ export interface CopyOptions extends MoverOptions {
    * while the member is down.
    */
   readonly checksums?: boolean | undefined;
-  /** The same as `transfer: 'direct'`. */
-  readonly direct?: boolean | undefined;
 }
 
 export interface Relocation {

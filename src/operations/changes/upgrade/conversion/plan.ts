@@ -224,7 +224,7 @@ export async function planMajor(
   // Check that each member could be evicted, although the upgrade stops them all together. A disruption budget or
   // DataPolicy that forbids stopping one member also forbids stopping all of them.
   const { risks = [] } = await planStops(
-    { ...run, options: { ...options, allowDowntime: true } },
+    { ...run, options: { ...options, accept: [...(options.accept ?? []), 'downtime'] } },
     view,
     members.toReversed(),
   );
