@@ -63,6 +63,35 @@ const redis = (name: string, flags: string[], more) =>
     ...more,
   });
 
+const START_MARIADB = `set -e
+if [ ! -d $DATA ]; then
+  mariadb-install-db --no-defaults --datadir=$DATA --skip-test-db --skip-name-resolve --auth-root-authentication-method=normal
+  mariadbd --no-defaults --bootstrap --datadir=$DATA <<SQL
+DELETE FROM mysql.global_priv WHERE user = 'root' AND host <> 'localhost';
+FLUSH PRIVILEGES;
+ALTER USER root@localhost IDENTIFIED BY '$MARIADB_ROOT_PASSWORD';
+GRANT ALL ON *.* TO root@'%' IDENTIFIED BY '$MARIADB_ROOT_PASSWORD' WITH GRANT OPTION;
+SQL
+fi
+exec mariadbd --no-defaults "$@"`;
+const mariadb = (name: string, flags: string[], more) =>
+  server(name, {
+    image: 'mariadb:10.11.19',
+    port: 3306,
+    variable: 'MARIADB_ROOT_PASSWORD',
+    env: [{ name: 'DATA', value: `/${name}/data` }],
+    command: ['sh', '-c', START_MARIADB, 'sh'],
+    args: [
+      `--datadir=/${name}/data`,
+      '--socket=/tmp/mysql.sock',
+      '--pid-file=/tmp/pid',
+      '--skip-name-resolve',
+      ...flags,
+    ],
+    storage: '1Gi',
+    ...more,
+  });
+
 const OLD = { user: 1001, password: 'present' };
 const NEW = { user: 999, password: 'generated' };
 const EXCUSES = { quota: 'tests/charts has it', network: 'tests/charts has it' };
@@ -228,6 +257,36 @@ describe.skipIf(!kubectl || !hasPostgres)('migrate', { concurrent: true }, () =>
     expect(await cli('sts/old', 'exists later')).toBe('0');
     await perdure(['volumes', 'use', kept]);
     expect(await cli('sts/new', 'exists later')).toBe('1');
+  });
+
+  it('rehearses a MariaDB that has an event, and refuses a new server that would end the shipping of its log', async () => {
+    const flags = ['--event-scheduler=ON', '--log-bin=binlog', '--binlog-format=ROW', '--server-id=1'];
+    const { kube, perdure, client } = await install('events', mariadb('old', flags, OLD));
+    const sql = (workload: string, query: string) =>
+      client(workload, 'mariadb', '-uroot', '-ppresent', '--skip-column-names', '-e', query);
+    await sql(
+      'sts/old',
+      'create database if not exists shop; create table if not exists shop.beats (at datetime); ' +
+        'create event if not exists shop.beat on schedule every 1 day starts now() + interval 1 hour do insert into shop.beats values (now())',
+    );
+    await kube.apply({
+      apiVersion: 'perdure.dev/v1alpha1',
+      kind: 'BackupSchedule',
+      metadata: { name: 'old' },
+      spec: {
+        store: 's3://none',
+        serviceAccountName: 'default',
+        suspend: true,
+        backup: { schedule: '0 2 * * *' },
+        log: { schedule: '*/5 * * * *' },
+      },
+    });
+    const words = ['migrate', 'sts/old', '-f', '-', `--backup-to=${join(store, 'events')}`];
+    await expect(perdure(words, mariadb('new', ['--event-scheduler=ON'], NEW))).rejects.toThrow(
+      /log_bin is off, so its schedule could no longer ship the log.*partial-backup/s,
+    );
+    await perdure(words, mariadb('new', flags, NEW));
+    expect(await sql('sts/new', 'select event_name, status from information_schema.events')).toBe('beat\tENABLED');
   });
 
   it('names the remedy if it has no superuser', async () => {

@@ -1,15 +1,21 @@
 // What `perdure migrate` plans and proves, on the simulated cluster of the sequence search.
 import { expect, it } from 'vitest';
-import { POD_DISRUPTION_BUDGETS, ROLES, STATEFUL_SETS } from '../../src/client/resources.ts';
+import { POD_DISRUPTION_BUDGETS, ROLE_BINDINGS, ROLES, STATEFUL_SETS } from '../../src/client/resources.ts';
 import { BACKUP_SCHEDULES } from '../../src/operations/base/backup-schedule.ts';
 import { marked } from '../../src/operations/base/protect-mark.ts';
 import { BACKUP_SCHEDULE_CRD } from '../../src/operations/crds/backup-schedule.ts';
+import { DATA_POLICY_CRD } from '../../src/operations/crds/data-policy.ts';
+import { extendJobRole } from '../../src/operations/custody/migration/job-access.ts';
+import { grantLogin } from '../../src/operations/custody/migration/login-access.ts';
 import { migrate, releaseVolumes, useVolumes } from '../../src/operations/index.ts';
+import { WORKLOAD_ROLE } from '../../src/operations/workload/operator-access.ts';
 import { NAMESPACE as namespace } from '../sequences/database.ts';
 import { render } from '../sequences/migration/charts.ts';
 import { MigrationScene } from '../sequences/migration/scene.ts';
 import { Process } from '../sequences/process.ts';
 import { Scene } from '../sequences/scene.ts';
+
+const RBAC = 'rbac.authorization.k8s.io/v1';
 
 async function withRelease(differences, play) {
   const setup = { migrates: true, engine: 'postgresql', renames: true, ...differences };
@@ -107,7 +113,7 @@ it("lets the Jobs of the database's schedule reach the new pods and Secret", () 
     const { client } = scene.world;
     await scene.apply(BACKUP_SCHEDULE_CRD);
     await scene.pass(2000);
-    await client.create(roles, { apiVersion: 'rbac.authorization.k8s.io/v1', kind: 'Role', metadata: { name }, rules });
+    await client.create(roles, { apiVersion: RBAC, kind: 'Role', metadata: { name }, rules });
     const spec = { store: 's3://none', serviceAccountName: name, suspend: true, backup: { schedule: '0 2 * * *' } };
     const schedule = { apiVersion: 'perdure.dev/v1alpha1', kind: 'BackupSchedule', metadata: { name: 'db' }, spec };
     await client.create({ ...BACKUP_SCHEDULES, namespace }, schedule);
@@ -117,6 +123,51 @@ it("lets the Jobs of the database's schedule reach the new pods and Secret", () 
       rule('secrets', 'get', ['store']),
       rule('pods/exec', 'create', expect.arrayContaining(['store-0'])),
     ]);
+  }));
+
+it("lets the schedule's Jobs start helper pods if the new workload has several claims", () =>
+  withRelease({}, async ({ scene, run }) => {
+    const name = 'perdure-backup-db';
+    const roles = { ...ROLES, namespace };
+    const { client } = scene.world;
+    await client.create(roles, { apiVersion: RBAC, kind: 'Role', metadata: { name }, rules: [] });
+    const schedule = { metadata: { namespace }, spec: { serviceAccountName: name } };
+    const mayCreatePods = async (workload) => {
+      await run((_options, context) => extendJobRole(context, schedule, [{ workload }], false), {});
+      const { rules = [] } = await client.get(roles, name);
+      return rules.some(({ resources, verbs }) => resources.includes('pods') && verbs.includes('create'));
+    };
+    const workload = structuredClone(scene.workload('first'));
+    expect(await mayCreatePods(workload)).toBe(false);
+    const [data] = workload.spec.volumeClaimTemplates;
+    workload.spec.volumeClaimTemplates.push({ ...data, metadata: { name: 'wal' } });
+    expect(await mayCreatePods(workload)).toBe(true);
+  }));
+
+it('lets the operator read the Secret with which the policy logs in to the new workload', () =>
+  withRelease({}, async ({ scene, run }) => {
+    const { client } = scene.world;
+    const bindings = { ...ROLE_BINDINGS, namespace };
+    const subjects = [{ kind: 'ServiceAccount', name: 'perdure', namespace: 'perdure-system' }];
+    const roleRef = { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: WORKLOAD_ROLE };
+    await client.create(bindings, {
+      apiVersion: RBAC,
+      kind: 'RoleBinding',
+      metadata: { name: 'ask' },
+      subjects,
+      roleRef,
+    });
+    const migration = { own: [{ workload: scene.workload('first') }], connection: { secret: { name: 'admin' } } };
+    const grant = () => run((_options, context) => grantLogin(context, namespace, migration), {});
+    expect(await grant()).toMatchObject({ status: 'completed', writes: 0 });
+    await scene.apply(DATA_POLICY_CRD);
+    await scene.pass(2000);
+    await scene.apply({ apiVersion: 'perdure.dev/v1alpha1', kind: 'DataPolicy', metadata: { name: 'db', namespace } });
+    await grant();
+    expect((await client.get({ ...ROLES, namespace }, 'perdure-login-db')).rules).toEqual([
+      { apiGroups: [''], resources: ['secrets'], resourceNames: ['admin'], verbs: ['get'] },
+    ]);
+    expect((await client.get(bindings, 'perdure-login-db')).subjects).toMatchObject(subjects);
   }));
 
 it("moves protect's disruption budget to the new pods, and back", () =>

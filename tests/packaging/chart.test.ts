@@ -166,7 +166,7 @@ describe.skipIf(helm === undefined)('rendered by Helm', () => {
 
   it('grants each kind of growth only its own permissions', () => {
     const [manifests, automatic] = ['manifests', 'automatic'].map((each) =>
-      JSON.stringify(rendered(`growth.${each}=true`, 'allNamespaces=true')),
+      JSON.stringify(rendered(`growth.${each}=true`, 'allNamespaces=true', 'recovery=false')),
     );
     const found = (text: string) =>
       ['"/resize"', 'controllerrevisions', 'nodes/proxy'].filter((each) => text.includes(each));
