@@ -5,7 +5,8 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { hasPostgres } from '../rig/backups/postgres.ts';
 import { startCli } from '../rig/cli.ts';
-import { type Cluster, kubectl, startCluster } from '../rig/cluster.ts';
+import { type Cluster, imagesFile, kubectl, startCluster } from '../rig/cluster.ts';
+import { mariadbImage } from '../rig/databases/mysql.ts';
 import { harshNamespace } from '../rig/harsh.ts';
 import { noLoopDevices } from '../rig/host/loop-devices.ts';
 import { stdoutOf } from '../rig/process.ts';
@@ -100,7 +101,7 @@ describe.skipIf(!kubectl || !hasPostgres)('migrate', { concurrent: true }, () =>
   const store = mkdtempSync(join(tmpdir(), 'perdure-migrate-'));
   let cluster: Cluster;
   beforeAll(async () => {
-    cluster = await startCluster();
+    cluster = await startCluster({ images: imagesFile('migrate', [mariadbImage()]) });
   });
   afterAll(async () => {
     await cluster?.remove();

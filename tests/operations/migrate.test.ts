@@ -8,6 +8,7 @@ import { DATA_POLICY_CRD } from '../../src/operations/crds/data-policy.ts';
 import { extendJobRole } from '../../src/operations/custody/migration/job-access.ts';
 import { grantLogin } from '../../src/operations/custody/migration/login-access.ts';
 import { migrate, releaseVolumes, useVolumes } from '../../src/operations/index.ts';
+import { DATA_POLICIES } from '../../src/operations/policy/index.ts';
 import { WORKLOAD_ROLE } from '../../src/operations/workload/operator-access.ts';
 import { NAMESPACE as namespace } from '../sequences/database.ts';
 import { render } from '../sequences/migration/charts.ts';
@@ -162,7 +163,8 @@ it('lets the operator read the Secret with which the policy logs in to the new w
     expect(await grant()).toMatchObject({ status: 'completed', writes: 0 });
     await scene.apply(DATA_POLICY_CRD);
     await scene.pass(2000);
-    await scene.apply({ apiVersion: 'perdure.dev/v1alpha1', kind: 'DataPolicy', metadata: { name: 'db', namespace } });
+    const policy = { apiVersion: 'perdure.dev/v1alpha1', kind: 'DataPolicy', metadata: { name: 'db' }, spec: {} };
+    await client.create({ ...DATA_POLICIES, namespace }, policy);
     await grant();
     expect((await client.get({ ...ROLES, namespace }, 'perdure-login-db')).rules).toEqual([
       { apiGroups: [''], resources: ['secrets'], resourceNames: ['admin'], verbs: ['get'] },
