@@ -26,8 +26,9 @@ function newest(path) {
 /** Says what it does as it goes. Installs what the lock file says, and builds dist/ unless `build` is false: what bundles for itself needs none. */
 export function prepare({ build = true } = {}) {
   const [major, minor] = process.versions.node.split('.').map(Number);
-  if (major < 20 || (major === 20 && minor < 19)) {
-    process.stderr.write(`perdure needs Node 20.19 or newer; this is ${process.versions.node}.\n`);
+  const isSupported = major > 22 || (major === 22 && minor >= 12) || (major === 20 && minor >= 19);
+  if (!isSupported) {
+    process.stderr.write(`perdure needs Node 20.19, or 22.12 or newer; this is ${process.versions.node}.\n`);
     process.exit(1);
   }
   const lock = join(root, 'package-lock.json');

@@ -10,7 +10,6 @@ import type { Addresses } from './addresses.ts';
 import type { ControllersOptions } from './controllers.ts';
 import type { Credentials } from './credentials.ts';
 import type { DataDirectory } from './data-directory.ts';
-import { frontProxy } from './front-proxy.ts';
 import { clusterKinds } from './ignored.ts';
 import type { ClusterOptions } from './options.ts';
 import { certify } from './pki/certificate.ts';
@@ -89,6 +88,6 @@ export function makeServer(
     processStats: () => processStats(clock),
     onUnexpected: (error, request) => onError?.('apiserver', request, error),
     ...identities(made),
-    proxyIdentity: frontProxy(clock.now(), random),
+    ...(made.frontProxy && { proxyIdentity: made.frontProxy }),
   });
 }

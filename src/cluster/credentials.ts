@@ -1,6 +1,8 @@
+import type { ProxyIdentity } from '../apiserver/aggregation/backend.ts';
 import { parsedObject } from '../base/json.ts';
 import type { Random } from '../base/random.ts';
 import type { DataDirectory } from './data-directory.ts';
+import { frontProxy } from './front-proxy.ts';
 import { identifiesKey, issue, type KeyPair, type Surroundings, signingKey } from './pki/certificate.ts';
 
 const FILE = 'credentials.json';
@@ -14,6 +16,8 @@ export interface Credentials {
   readonly administrator: KeyPair;
   readonly administratorToken: string;
   readonly serviceAccounts: { readonly privateKey: string; readonly publicKey: string };
+  /** Missing from the file of an earlier release. */
+  readonly frontProxy?: ProxyIdentity;
   /** The hosts that the serving certificate covers. */
   readonly hosts: readonly string[];
   readonly madeAtMs: number;
@@ -25,12 +29,12 @@ type Around = () => Surroundings;
 const certifyAuthority = (around: Around, key?: string): KeyPair =>
   issue({ commonName: 'perdure-ca', use: 'authority', days: TEN_YEARS_DAYS }, null, around(), key);
 
-/** Issues the certificates that the CA signs: a serving certificate for these hosts, and an administrator certificate. */
+/** Issues the certificates that the CA signs: a serving certificate for these hosts, and an administrator's. Renews the front proxy's too. */
 function certifyAll(
   authority: KeyPair,
   hosts: readonly string[],
   around: Around,
-): Pick<Credentials, 'authority' | 'serving' | 'administrator' | 'hosts'> {
+): Pick<Credentials, 'authority' | 'serving' | 'administrator' | 'frontProxy' | 'hosts'> {
   const days = TEN_YEARS_DAYS;
   const administrator = {
     commonName: 'kubernetes-admin',
@@ -42,6 +46,7 @@ function certifyAll(
     authority,
     serving: issue({ commonName: 'kube-apiserver', names: hosts, use: 'server', days }, authority, around()),
     administrator: issue(administrator, authority, around()),
+    frontProxy: frontProxy(around),
     hosts,
   };
 }
@@ -104,7 +109,8 @@ export function credentials(
     const authority = certifyAuthority(around, kept.authority.key);
     return keep({ ...kept, ...certifyAll(authority, hosts, around), madeAtMs: nowMs });
   }
-  if (hosts.every((name) => kept.hosts.includes(name))) return kept;
+  if (hosts.every((name) => kept.hosts.includes(name)))
+    return kept.frontProxy === undefined ? keep({ ...kept, frontProxy: frontProxy(around) }) : kept;
   return keep({ ...kept, ...certifyAll(kept.authority, hosts, around) });
 }
 

@@ -1,16 +1,14 @@
 import type { ProxyIdentity } from '../apiserver/aggregation/backend.ts';
-import type { Random } from '../base/random.ts';
-import { issue } from './pki/certificate.ts';
+import { issue, type Surroundings } from './pki/certificate.ts';
 
 const DAYS = 3650;
 
 /**
  * Creates the front-proxy CA and client certificate. The API server presents the certificate when it proxies a user's
  * request to an extension API server. The CA signs nothing else and its key is discarded, so no other client can
- * impersonate users. The CA and the certificate are regenerated and republished on every start.
+ * impersonate users.
  */
-export function frontProxy(nowMs: number, random: Random): ProxyIdentity {
-  const around = () => ({ nowMs, serial: random.bytes(16) });
+export function frontProxy(around: () => Surroundings): ProxyIdentity {
   const authority = issue({ commonName: 'front-proxy-ca', use: 'authority', days: DAYS }, null, around());
   const client = issue({ commonName: 'front-proxy-client', use: 'client', days: DAYS }, authority, around());
   return { authority: authority.certificate, certificate: client.certificate, key: client.key };

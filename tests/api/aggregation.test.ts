@@ -16,7 +16,7 @@ import type { KubeObject } from '../../src/schema/object.ts';
 import { testServer } from '../rig/simulated/test-server.ts';
 
 const around = () => ({ nowMs: Date.now(), serial: systemRandom.bytes(16) });
-const identity = frontProxy(Date.now(), systemRandom);
+const identity = frontProxy(() => ({ nowMs: Date.now(), serial: systemRandom.bytes(16) }));
 const authority = issue({ commonName: 'ca', use: 'authority', days: 2 }, null, around());
 const pair = (...names: string[]) => issue({ commonName: 'x', names, use: 'server', days: 1 }, authority, around());
 

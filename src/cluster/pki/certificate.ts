@@ -7,19 +7,15 @@ import {
   sign,
   X509Certificate,
 } from 'node:crypto';
-import { isIPv4, isIPv6 } from 'node:net';
-import { type CertificateRequest, NAME_TAGS } from '../../base/x509/certificate-request.ts';
-import * as der from '../../base/x509/der.ts';
-import { partsOf, elements as readDer } from '../../base/x509/read-der.ts';
+import { isIP } from 'node:net';
+import type { Extension, Name, SubjectPublicKeyInfo } from '@peculiar/asn1-x509';
+import { type CertificateRequest, COMMON_NAME, ORGANIZATION } from '../../base/x509/certificate-request.ts';
+import { asn1, encoded, x509 } from '../../base/x509/library.ts';
 
-// This module encodes certificates without an X.509 library. The certificates need only a few fixed extensions, and a
-// library would cost more startup time and memory than the whole API server.
-
-const ECDSA_SHA256 = der.sequence(der.oid('1.2.840.10045.4.3.2'));
+const ECDSA_SHA256 = '1.2.840.10045.4.3.2';
 const DAY_MS = 86_400_000;
-const SUBJECT_KEY = '2.5.29.14';
-const AUTHORITY_KEY = '2.5.29.35';
-const SEQUENCE = 0x30;
+/** The encoded identifier of the extension, 2.5.29.14. Every start looks for it, without loading the library. */
+const SUBJECT_KEY = Buffer.from('0603551d0e', 'hex');
 
 /** A certificate and its private key, both PEM. The key is in SEC 1 format, which every client can read. */
 export interface KeyPair {
@@ -41,13 +37,11 @@ export interface Surroundings {
   readonly serial: Uint8Array;
 }
 
-function distinguishedName(commonName: string, organizations: readonly string[] = []): Buffer {
-  const attribute = (type: string, value: string): Buffer => der.set(der.sequence(der.oid(type), der.utf8(value)));
-  return der.sequence(...organizations.map((name) => attribute('2.5.4.10', name)), attribute('2.5.4.3', commonName));
-}
-
-function extension(id: string, critical: boolean, value: Uint8Array): Buffer {
-  return der.sequence(der.oid(id), ...(critical ? [der.boolean(true)] : []), der.octets(value));
+function distinguishedName(commonName: string, organizations: readonly string[] = []): Name {
+  const { AttributeTypeAndValue, AttributeValue, Name, RelativeDistinguishedName } = x509();
+  const part = (type: string, utf8String: string) =>
+    new RelativeDistinguishedName([new AttributeTypeAndValue({ type, value: new AttributeValue({ utf8String }) })]);
+  return new Name([...organizations.map((name) => part(ORGANIZATION, name)), part(COMMON_NAME, commonName)]);
 }
 
 /** Bits of the keyUsage extension, by their names in `spec.usages` of a CertificateSigningRequest. */
@@ -78,35 +72,19 @@ const PURPOSES: Readonly<Record<string, string>> = {
   'netscape sgc': '2.16.840.1.113730.4.1',
 };
 
-function keyUsage(usages: readonly string[]): Buffer[] {
-  let mask = 0;
-  for (const usage of usages) {
-    const bit = KEY_USAGES.indexOf(usage === 'signing' ? 'digital signature' : usage);
-    if (bit >= 0) mask |= 0x8000 >> bit;
-  }
-  if (mask === 0) return [];
-  const bytes = (mask & 0xff) === 0 ? [mask >> 8] : [mask >> 8, mask & 0xff];
-  // DER omits trailing zero bits.
-  const unused = Math.log2(bytes.at(-1)! & -bytes.at(-1)!);
-  return [extension('2.5.29.15', true, der.bits(Buffer.from(bytes), unused))];
-}
+const keyUsageFlags = (usages: readonly string[]): number =>
+  usages
+    .map((usage) => KEY_USAGES.indexOf(usage === 'signing' ? 'digital signature' : usage))
+    .reduce((flags, bit) => (bit < 0 ? flags : flags | (1 << bit)), 0);
 
-function purposes(usages: readonly string[]): Buffer[] {
-  const wanted = [...new Set(usages.flatMap((usage) => PURPOSES[usage] ?? []))];
-  return wanted.length === 0 ? [] : [extension('2.5.29.37', false, der.sequence(...wanted.map(der.oid)))];
-}
-
-/** The key identifier: the SHA-1 of the key bits (RFC 5280, 4.2.1.2, method 1). `publicKey` is a SubjectPublicKeyInfo. */
-function keyIdentifier(publicKey: Buffer): Buffer {
-  const [, bits] = partsOf(readDer(publicKey)[0], SEQUENCE, 2);
-  return createHash('sha1').update(bits!.body.subarray(1)).digest();
-}
+/** The SHA-1 of the key bits (RFC 5280, 4.2.1.2, method 1). */
+const keyIdentifier = ({ subjectPublicKey }: SubjectPublicKeyInfo): Buffer =>
+  createHash('sha1').update(Buffer.from(subjectPublicKey)).digest();
 
 /** The fields of a certificate, except for the issuer. */
 interface Contents {
-  readonly subject: Buffer;
-  /** DER of the SubjectPublicKeyInfo. */
-  readonly publicKey: Buffer;
+  readonly subject: Name;
+  readonly publicKey: SubjectPublicKeyInfo;
   readonly authority: boolean;
   readonly usages: readonly string[];
   readonly names: CertificateRequest['names'];
@@ -116,68 +94,70 @@ interface Contents {
 }
 
 interface Signer {
-  readonly name: Buffer;
-  readonly publicKey: Buffer;
+  readonly name: Name;
+  readonly publicKey: SubjectPublicKeyInfo;
   readonly privateKey: KeyObject;
 }
 
-function extensions(contents: Contents, signer: Signer): Buffer {
-  const { authority, usages, names, publicKey } = contents;
-  const signedBy = der.sequence(der.tagged(0x80, keyIdentifier(signer.publicKey)));
-  return der.explicit(
-    3,
-    der.sequence(
-      extension('2.5.29.19', true, authority ? der.sequence(der.boolean(true)) : der.sequence()),
-      ...keyUsage(usages),
-      ...purposes(usages),
-      extension(SUBJECT_KEY, false, der.octets(keyIdentifier(publicKey))),
-      extension(AUTHORITY_KEY, false, signedBy),
-      ...(names.length === 0
-        ? []
-        : [extension('2.5.29.17', false, der.sequence(...names.map(({ tag, value }) => der.tagged(tag, value))))]),
+function extensions({ authority, usages, names, publicKey }: Contents, signer: Signer): Extension[] {
+  const schema = x509();
+  const extension = (extnID: string, critical: boolean, value: unknown): Extension =>
+    new schema.Extension({ extnID, critical, extnValue: new (asn1().OctetString)(encoded(value)) });
+  const flags = keyUsageFlags(usages);
+  const purposes = [...new Set(usages.flatMap((usage) => PURPOSES[usage] ?? []))];
+  const signerKey = new schema.KeyIdentifier(keyIdentifier(signer.publicKey));
+  return [
+    extension(schema.id_ce_basicConstraints, true, new schema.BasicConstraints({ cA: authority })),
+    flags !== 0 && extension(schema.id_ce_keyUsage, true, new schema.KeyUsage(flags)),
+    purposes.length > 0 && extension(schema.id_ce_extKeyUsage, false, new schema.ExtendedKeyUsage(purposes)),
+    extension(schema.id_ce_subjectKeyIdentifier, false, new schema.SubjectKeyIdentifier(keyIdentifier(publicKey))),
+    extension(
+      schema.id_ce_authorityKeyIdentifier,
+      false,
+      new schema.AuthorityKeyIdentifier({ keyIdentifier: signerKey }),
     ),
-  );
+    names.length > 0 && extension(schema.id_ce_subjectAltName, false, new schema.SubjectAlternativeName([...names])),
+  ].filter((each) => each !== false);
 }
 
-function pem(label: string, bytes: Buffer): string {
-  return `-----BEGIN ${label}-----\n${bytes.toString('base64').replace(/.{1,64}/g, '$&\n')}-----END ${label}-----\n`;
+/** The shortest encoding of these bytes as a positive integer. */
+function serialNumber(serial: Uint8Array): ArrayBuffer {
+  const digits = [...serial].slice(serial.findIndex((byte) => byte !== 0));
+  return Uint8Array.from(digits[0]! >= 0x80 ? [0, ...digits] : digits).buffer;
 }
+
+const wholeSecond = (ms: number): Date => new Date(ms - (ms % 1000));
 
 /** Builds and signs an RFC 5280 certificate. Returns PEM. */
 function certificate(contents: Contents, signer: Signer): string {
-  const body = der.sequence(
-    der.explicit(0, der.integer(Buffer.from([2]))),
-    der.integer(contents.serial),
-    ECDSA_SHA256,
-    signer.name,
-    der.sequence(der.time(contents.notBeforeMs), der.time(contents.notAfterMs)),
-    contents.subject,
-    contents.publicKey,
-    extensions(contents, signer),
-  );
-  return pem('CERTIFICATE', der.sequence(body, ECDSA_SHA256, der.bits(sign('sha256', body, signer.privateKey))));
+  const { AlgorithmIdentifier, Certificate, Extensions, TBSCertificate, Validity, Version } = x509();
+  const signatureAlgorithm = new AlgorithmIdentifier({ algorithm: ECDSA_SHA256 });
+  const tbsCertificate = new TBSCertificate({
+    version: Version.v3,
+    serialNumber: serialNumber(contents.serial),
+    signature: signatureAlgorithm,
+    issuer: signer.name,
+    validity: new Validity({
+      notBefore: wholeSecond(contents.notBeforeMs),
+      notAfter: wholeSecond(contents.notAfterMs),
+    }),
+    subject: contents.subject,
+    subjectPublicKeyInfo: contents.publicKey,
+    extensions: new Extensions(extensions(contents, signer)),
+  });
+  const signatureValue = Uint8Array.from(sign('sha256', encoded(tbsCertificate), signer.privateKey)).buffer;
+  return new X509Certificate(
+    encoded(new Certificate({ tbsCertificate, signatureAlgorithm, signatureValue })),
+  ).toString();
 }
 
-const spki = (key: KeyObject): Buffer => createPublicKey(key).export({ type: 'spki', format: 'der' });
+const publicKeyOf = (key: KeyObject): SubjectPublicKeyInfo =>
+  asn1().AsnConvert.parse(createPublicKey(key).export({ type: 'spki', format: 'der' }), x509().SubjectPublicKeyInfo);
 
-/** Builds the signer for a CA. Its subject is copied byte for byte as the issuer name, so that chains verify. */
 function signerOf(issuer: KeyPair): Signer {
-  const fields = partsOf(partsOf(readDer(new X509Certificate(issuer.certificate).raw)[0], SEQUENCE, 3)[0], SEQUENCE, 7);
-  const privateKey = createPrivateKey(issuer.key);
-  return { name: fields[5]!.raw, publicKey: spki(privateKey), privateKey };
-}
-
-/** The 4 or 16 bytes of an IP address. */
-function addressBytes(address: string): Buffer {
-  if (isIPv4(address)) return Buffer.from(address.split('.').map(Number));
-  const words = (text: string | undefined): number[] =>
-    (text ?? '')
-      .split(':')
-      .filter((word) => word !== '')
-      .map((word) => Number.parseInt(word, 16));
-  const [head, tail] = address.split('::').map(words);
-  const all = [...head!, ...Array<number>(8 - head!.length - (tail ?? []).length).fill(0), ...(tail ?? [])];
-  return Buffer.from(all.flatMap((word) => [word >> 8, word & 0xff]));
+  const { tbsCertificate } = asn1().AsnConvert.parse(new X509Certificate(issuer.certificate).raw, x509().Certificate);
+  const { subject: name, subjectPublicKeyInfo: publicKey } = tbsCertificate;
+  return { name, publicKey, privateKey: createPrivateKey(issuer.key) };
 }
 
 const USAGES: Readonly<Record<Identity['use'], readonly string[]>> = {
@@ -199,18 +179,13 @@ export function issue(
   const privateKey =
     key === undefined ? generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey : createPrivateKey(key);
   const subject = distinguishedName(commonName, organizations);
-  const publicKey = spki(privateKey);
+  const publicKey = publicKeyOf(privateKey);
   const contents = {
     subject,
     publicKey,
     authority: use === 'authority',
     usages: USAGES[use],
-    names: names.map((name) =>
-      // Avoid `isIP`: compiling its IPv6 regex adds 5 ms to startup.
-      !isIPv4(name) && !(name.includes(':') && isIPv6(name))
-        ? { tag: NAME_TAGS.dns, value: Buffer.from(name) }
-        : { tag: NAME_TAGS.ip, value: addressBytes(name) },
-    ),
+    names: names.map((name) => new (x509().GeneralName)(isIP(name) ? { iPAddress: name } : { dNSName: name })),
     notBeforeMs: nowMs - DAY_MS,
     notAfterMs: nowMs + days * DAY_MS,
     serial,
@@ -236,7 +211,7 @@ export function certify(
 
 /** Whether a certificate has a subject key identifier, which RFC 5280 requires of a CA. */
 export function identifiesKey({ certificate: text }: KeyPair): boolean {
-  return new X509Certificate(text).raw.includes(der.oid(SUBJECT_KEY));
+  return new X509Certificate(text).raw.includes(SUBJECT_KEY);
 }
 
 /** Key pair for service-account tokens (ES256), PEM. */

@@ -1,5 +1,6 @@
+import type { GeneralName } from '@peculiar/asn1-x509';
 import { parseTime } from '../../base/time.ts';
-import { type CertificateRequest, NAME_TAGS } from '../../base/x509/certificate-request.ts';
+import { type CertificateRequest, NAME_TYPES } from '../../base/x509/certificate-request.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import type { Condition } from '../framework/objects.ts';
 
@@ -33,8 +34,8 @@ const BACKDATE_MS = 5 * MINUTE_MS;
 type Refusal = string | null;
 type Check = (request: CertificateRequest, usages: readonly string[]) => Refusal;
 
-const hasName = ({ names }: CertificateRequest, ...tags: readonly number[]): boolean =>
-  names.some(({ tag }) => tags.includes(tag));
+const hasName = ({ names }: CertificateRequest, ...types: readonly (keyof GeneralName)[]): boolean =>
+  names.some((name) => types.some((type) => name[type] !== undefined));
 
 /**
  * Checks a CSR's key usages, which must include `purpose` (such as "client auth") and "digital signature". The only
@@ -62,19 +63,19 @@ function checkClient(_request: CertificateRequest, usages: readonly string[]): R
 function checkKubeletClient(request: CertificateRequest, usages: readonly string[]): Refusal {
   const wrong = ofNode(request);
   if (wrong !== null) return wrong;
-  if (hasName(request, NAME_TAGS.dns)) return 'DNS subjectAltNames are not allowed';
-  if (hasName(request, NAME_TAGS.email)) return 'Email subjectAltNames are not allowed';
-  if (hasName(request, NAME_TAGS.ip)) return 'IP subjectAltNames are not allowed';
-  if (hasName(request, NAME_TAGS.uri)) return 'URI subjectAltNames are not allowed';
+  if (hasName(request, NAME_TYPES.dns)) return 'DNS subjectAltNames are not allowed';
+  if (hasName(request, NAME_TYPES.email)) return 'Email subjectAltNames are not allowed';
+  if (hasName(request, NAME_TYPES.ip)) return 'IP subjectAltNames are not allowed';
+  if (hasName(request, NAME_TYPES.uri)) return 'URI subjectAltNames are not allowed';
   return usagesMatch(usages, 'client auth');
 }
 
 function checkKubeletServing(request: CertificateRequest, usages: readonly string[]): Refusal {
   const wrong = ofNode(request);
   if (wrong !== null) return wrong;
-  if (!hasName(request, NAME_TAGS.dns, NAME_TAGS.ip)) return 'DNS or IP subjectAltName is required';
-  if (hasName(request, NAME_TAGS.email)) return 'Email subjectAltNames are not allowed';
-  if (hasName(request, NAME_TAGS.uri)) return 'URI subjectAltNames are not allowed';
+  if (!hasName(request, NAME_TYPES.dns, NAME_TYPES.ip)) return 'DNS or IP subjectAltName is required';
+  if (hasName(request, NAME_TYPES.email)) return 'Email subjectAltNames are not allowed';
+  if (hasName(request, NAME_TYPES.uri)) return 'URI subjectAltNames are not allowed';
   return usagesMatch(usages, 'server auth');
 }
 
