@@ -112,6 +112,7 @@ export const PERDURE_KEYS: readonly PerdureKey[] = [
     ['log', 'BackupSchedule', '`declined`', '`protect --no-log` was used, so a later run does not add the log.', 'reference/protect.md#the-log'],
     ['original-uid', 'StatefulSet', 'two UIDs', 'Ties a recreated StatefulSet to its backups and to the history of its DataPolicy.', 'recreate.md#how-it-works'],
     ['change', 'Pod, as a finalizer', '', 'Keeps a member stopped while its volumes are exchanged.', 'changes.md#interruptions'],
+    ['watched-journal', 'DataPolicy', 'operation, workload and holder', 'The journal that the operator recovers if its command dies.', 'changes.md#interruptions'],
     ['reclaim-policy', 'PersistentVolume', 'a reclaim policy', 'The policy that the volume gets back after a swap.', 'restore-in-place.md#if-it-fails'],
     ['managed-fields', 'manifests in a backup', 'JSON', "The object's `managedFields` at the source.", 'reference/backups.md#steps-of-a-restore'],
     ['omitted-secrets', 'manifests in a backup', 'JSON', 'The names and keys of the Secrets whose values the backup does not have.', 'reference/restore.md#passwords'],

@@ -1,6 +1,7 @@
 // The operator brings back a member that a killed command has left down.
 import { expect, it } from 'vitest';
 import { InformerFactory } from '../../src/client/informer-factory.ts';
+import { CONFIG_MAPS } from '../../src/client/resources.ts';
 import { DATA_POLICIES } from '../../src/operations/base/data-policy.ts';
 import { WATCHED_ANNOTATION } from '../../src/operations/base/watched-journal.ts';
 import { move, restore, upgrade } from '../../src/operations/index.ts';
@@ -82,4 +83,28 @@ it('makes a rerun wait for its recovery', () =>
     await run('move', /delete persistentvolumeclaims\/data-db-0$/);
     await scene.pass(8000);
     expect((await run('move')).status).toBe('completed');
+  }));
+
+it('keeps a copy that has the only save of a member through every later recovery', () =>
+  within(async ({ scene, run, startOperator }) => {
+    const journals = { ...CONFIG_MAPS, namespace: 'default' };
+    const { client } = scene.world;
+    await run('move', /createSub pods/);
+    const record = JSON.parse((await client.get(journals, 'perdure-change-db')).data.record);
+    const copy = record.created.find(({ target }) => target.resource === 'persistentvolumeclaims').name;
+    record.disruption.savedTo = copy;
+    await client.patch(journals, 'perdure-change-db', 'merge', { data: { record: JSON.stringify(record) } });
+    await startOperator();
+    expect(await scene.until(() => !isWatched(scene), 120_000)).toBe(true);
+    expect((await run('move')).status).toBe('completed');
+    expect(scene.database.object('core/persistentvolumeclaims', copy)).toBeTruthy();
+  }));
+
+it('recovers a restore that dies again after it was resumed', () =>
+  within(async ({ scene, run, startOperator }) => {
+    await run('restore', /delete persistentvolumeclaims\/data-db-0$/);
+    await scene.world.client.patch(POLICIES, 'db', 'merge', { metadata: { annotations: null } });
+    expect((await run('restore', /create persistentvolumeclaims/)).status).toBe('killed');
+    await startOperator();
+    expect(await scene.until(() => isServing(scene), 60_000)).toBe(true);
   }));

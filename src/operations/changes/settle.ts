@@ -34,6 +34,15 @@ async function whyLastCopy(run: Run, { target, name }: Created): Promise<string 
   return recordsLoss(journal.state.memory?.history) ? 'the database has lost data' : undefined;
 }
 
+/** Takes a claim out of the journal. A later recovery may no longer see the reason to keep it. */
+async function handOver({ context, journal }: Run, claim: Created, why: string): Promise<void> {
+  await journal.save({ created: journal.state.created.filter((each) => each !== claim) });
+  context.warn(
+    'left-behind',
+    `claim ${claim.name} is kept, because ${why}. It may be incomplete. Delete it if you do not need it`,
+  );
+}
+
 /**
  * Finishes or undoes every step that the change's journal shows as begun, so that all members can run again. This
  * function is safe to call again after an interruption.
@@ -49,11 +58,7 @@ export async function settle(run: Run, onceStarted?: () => Promise<void>): Promi
   // Delete in reverse order of creation, so that pods are deleted before the claims that they mount.
   for (const each of journal.state.created.toReversed()) {
     const why = await whyLastCopy(run, each);
-    if (why !== undefined)
-      context.warn(
-        'left-behind',
-        `claim ${each.name} is kept, because ${why}. It may be incomplete. Delete it if you do not need it`,
-      );
+    if (why !== undefined) await handOver(run, each, why);
     else if (await deleteIfMarked(context, each, journal.state.token))
       await untilCleanedUp(context, each.target, each.name).catch((error: Error) =>
         context.warn('left-behind', error.message),

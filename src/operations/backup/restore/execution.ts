@@ -86,7 +86,8 @@ export class Execution {
   async #begin(): Promise<void> {
     const { state, abandoned } = this.#plan;
     const { context, target, journal, ownsNamespace } = this.#run;
-    if (abandoned !== undefined) await journal.acquire(abandoned.journal);
+    if (abandoned !== undefined)
+      await (target.inPlace ? journal.lock(abandoned.journal) : journal.acquire(abandoned.journal));
     this.#hasBegun = true;
     this.#sweep = ownsNamespace ? await watchAbandonedTests(context, target) : undefined;
     if (abandoned?.recovery === 'discard') {
