@@ -13,7 +13,7 @@ const RESTARTS = 'every change that restarts a member';
 export const RISKS = {
   downtime: {
     harm: 'A member stops although writes depend on it, such as the last synchronous replica. A disruption budget or DataPolicy still applies.',
-    commands: RESTARTS,
+    commands: `${RESTARTS}, \`restore --in-place\`, \`volumes use\``,
   },
   'side-effects': {
     harm: 'A restarted member may not come back, may get another image or other settings, or may apply changes that it was holding back.',

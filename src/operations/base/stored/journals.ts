@@ -8,6 +8,9 @@ import { upgradeSet1 } from './volume-sets.ts';
 export const JOURNAL_LABEL = 'perdure.dev/journal';
 
 /** A rotation has its record in a Secret, and a notice in a ConfigMap. Neither is a lock. */
+/** The ConfigMap that shows an unfinished rotation. */
+export const rotationNoticeName = (workload: string): string => `perdure-rotation-${workload}`;
+
 export type JournalKind = 'restore' | 'backup' | 'change' | 'rotation';
 
 interface Restore1 extends Fields {

@@ -8,7 +8,7 @@ import { decoded, type SecretKey } from '../../accounts/sources.ts';
 import { commandLine } from '../../base/commands.ts';
 import { nullIfMissing } from '../../base/reads.ts';
 import { whyUnreadable } from '../../base/stored/format.ts';
-import { decodeJournal, encodeJournal, JOURNAL_LABEL } from '../../base/stored/journals.ts';
+import { decodeJournal, encodeJournal, JOURNAL_LABEL, rotationNoticeName } from '../../base/stored/journals.ts';
 import { deleteOwn } from '../../custody/effects.ts';
 import { type Run, refuse } from '../change.ts';
 
@@ -77,7 +77,7 @@ export async function createRecord(run: Run, rotation: Rotation): Promise<void> 
   await createNotice(run, rotation, secret);
 }
 
-const noticeName = ({ sets }: Rotation): string => `perdure-rotation-${sets[0]}`;
+const noticeName = ({ sets }: Rotation): string => rotationNoticeName(sets[0]!);
 
 /** Shows the rotation to `why`, `check` and `ui`, whose user may not read Secrets. It has a journal's form, but is no lock. */
 async function createNotice(run: Run, rotation: Rotation, { metadata: { name, uid } }: KubeObject): Promise<void> {

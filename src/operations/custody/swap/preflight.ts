@@ -8,14 +8,17 @@ import {
 } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, failedTo, OperationError } from '../../base/context.ts';
+import { isCrashing } from '../../base/facts/member-state.ts';
 import type { PersistentVolumeClaim, Pod, StatefulSet, StorageClass } from '../../base/observed.ts';
 import { nullIfMissing } from '../../base/reads.ts';
+import { rotationNoticeName } from '../../base/stored/journals.ts';
 import { addressOf, nameOf } from '../../workload/objects.ts';
 import { deniedAmong, permissions } from '../../workload/permissions.ts';
 import { podsIn } from '../../workload/pods/claims.ts';
 import { whyCannotStop } from '../../workload/pods/dead-nodes.ts';
 import { podsOf, referenceTo } from '../../workload/workload.ts';
 import { tryDeleting } from '../effects.ts';
+import { refuseUnlessAccepted } from '../risks.ts';
 import { claimsIn, volumeOf } from './rebind.ts';
 import { claimsOfWorkload, holdersOf } from './stop.ts';
 
@@ -71,6 +74,20 @@ export function checkNotTerminating(workload: StatefulSet | null, claims: readon
     );
 }
 
+/** A password that keeps one member from starting would keep them all down, and the swap's lock would block its reversal. */
+async function checkPasswordStarts(context: Context, workload: StatefulSet, pods: readonly Pod[]): Promise<void> {
+  const crashing = pods.find(isCrashing);
+  if (crashing === undefined) return;
+  const notices = { ...CONFIG_MAPS, namespace: workload.metadata.namespace ?? '' };
+  const notice = await context.client.get(notices, rotationNoticeName(nameOf(workload))).catch(nullIfMissing);
+  if (notice === null) return;
+  refuseUnlessAccepted(
+    context,
+    'downtime',
+    `${nameOf(crashing)} keeps crashing during an unfinished rotation, so no member may start again with the new password. Finish or reverse the rotation first`,
+  );
+}
+
 /** A stop waits for every member, so it would only take down those on the other nodes. @throws OperationError */
 export async function checkCanStop(context: Context, workload: StatefulSet): Promise<void> {
   // An interrupted run has already stopped it. A refusal would leave it so, whereas a failed run starts it again.
@@ -78,6 +95,7 @@ export async function checkCanStop(context: Context, workload: StatefulSet): Pro
   const pods = podsOf(workload, await podsIn(context, workload.metadata.namespace ?? ''));
   const why = await whyCannotStop(context, pods);
   if (why !== undefined) throw new OperationError(`nothing was changed: ${why}`);
+  await checkPasswordStarts(context, workload, pods);
 }
 
 /**
