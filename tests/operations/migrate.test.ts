@@ -41,7 +41,7 @@ async function withRelease(differences, play) {
 
 it.for([
   [3, /all members stop together/],
-  [4, /would fill more than 95% of the 4Gi.*Give claim data-store-0 more storage/],
+  [4, /would fill more than 95% of the 4 GiB.*Give claim data-store-0 more storage/],
 ])('judges in a dry run whether %d GiB fit a claim of 4 GiB', ([gib, expected]) =>
   withRelease({ dataKib: gib * 2 ** 20 }, async ({ dryRun }) => expect(await dryRun()).toMatch(expected)));
 

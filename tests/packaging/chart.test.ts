@@ -171,7 +171,7 @@ describe.skipIf(helm === undefined)('rendered by Helm', () => {
     const found = (text: string) =>
       ['"/resize"', 'controllerrevisions', 'nodes/proxy'].filter((each) => text.includes(each));
     expect([found(manifests!), found(automatic!)]).toEqual([['"/resize"', 'controllerrevisions'], ['nodes/proxy']]);
-    expect(found(JSON.stringify(rendered('growth.automatic=true')))).toEqual([]);
+    expect(found(JSON.stringify(rendered('growth.automatic=true', 'recovery=false')))).toEqual([]);
   });
 
   it('refuses a misspelt limit, and to guess an image', () => {
