@@ -253,7 +253,7 @@ it("runs a schedule's Job like a member, outside its Services, and leaves /tmp a
     resources: { limits },
     volumeMounts: [{ mountPath: '/scratch' }],
     env: expect.arrayContaining([{ name: 'TMPDIR', value: '/scratch' }]),
-    command: expect.arrayContaining(['--pending-timeout=600s']),
+    command: expect.arrayContaining(['--pending-timeout=10m']),
   });
 });
 

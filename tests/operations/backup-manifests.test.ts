@@ -24,6 +24,7 @@ const {
   accounts: _accounts,
   adoptPassword: _password,
   logins: _logins,
+  state: _state,
   volatile: _volatile,
   ...declarable
 } = builtIn.backup;

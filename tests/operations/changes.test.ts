@@ -723,7 +723,7 @@ describe('move', () => {
     const [{ name, claims }] = await run(listKeptVolumes);
     await expect(run(releaseVolumes, { name })).rejects.toThrow('--accept only-copy');
     await expectRefused(useVolumes, { name }, 'may have accepted writes');
-    const { kept } = await run(useVolumes, { name, accept: ['replica-data', 'volatile-data', 'later-writes'] });
+    const { kept } = await run(useVolumes, { name, accept: ['replica-data', 'later-writes'] });
     expect((await get(CLAIMS, 'data-db-1')).spec.volumeName).toBe(claims[0].volume);
     await expect(run(releaseVolumes, { name: kept })).rejects.toThrow('may have data');
     await run(releaseVolumes, { name: kept, accept: ['only-copy'] });
@@ -1205,9 +1205,9 @@ describe('after a run that failed', () => {
     await install(POSTGRES);
     await expect(run(move, { ...FAST, ...HURRIED }, emptied)).rejects.toThrow('accept its loss');
     const { name } = (await run(listKeptVolumes)).find(({ reason }) => reason.startsWith('db-1'));
-    await expect(
-      run(useVolumes, { name, accept: ['replica-data', 'volatile-data', 'later-writes'] }, emptied),
-    ).rejects.toThrow('has served');
+    await expect(run(useVolumes, { name, accept: ['replica-data', 'later-writes'] }, emptied)).rejects.toThrow(
+      'has served',
+    );
     await expect(run(releaseVolumes, { name })).rejects.toThrow('has lost data');
   });
 
@@ -1219,7 +1219,7 @@ describe('after a run that failed', () => {
     const [{ name }] = await run(listKeptVolumes);
     await expect(run(releaseVolumes, { name })).rejects.toThrow('--accept only-copy');
     await expect(run(useVolumes, { name }, emptied)).rejects.toThrow('--accept later-writes');
-    await run(useVolumes, { name, accept: ['replica-data', 'volatile-data', 'later-writes'] }, emptied);
+    await run(useVolumes, { name, accept: ['replica-data', 'later-writes'] }, emptied);
     const { history, losses } = await readLedger(cluster, { namespace, name: 'db' });
     expect(history).toEqual([]);
     expect(losses.flatMap(({ volumes }) => volumes)).not.toContain((await get(CLAIMS, 'data-db-0')).spec.volumeName);
@@ -1232,7 +1232,7 @@ describe('after a run that failed', () => {
     await cluster.client.patch(here(PODS), 'db-0', 'merge', { metadata: { annotations } });
     await cluster.advance(120_000);
     await expectRefused(useVolumes, { name }, '--accept later-writes');
-    await run(useVolumes, { name, accept: ['replica-data', 'volatile-data', 'later-writes'] });
+    await run(useVolumes, { name, accept: ['replica-data', 'later-writes'] });
     expect((await get(CLAIMS, 'data-db-0')).spec.storageClassName).toBe('standard');
   });
 
@@ -1244,7 +1244,7 @@ describe('after a run that failed', () => {
     await cluster.advance(30_000);
     await ready();
     await expect(run(releaseVolumes, { name })).rejects.toThrow('no longer has the volume');
-    await run(useVolumes, { name, accept: ['replica-data', 'volatile-data', 'later-writes'] }, asPostgres(String));
+    await run(useVolumes, { name, accept: ['replica-data', 'later-writes'] }, asPostgres(String));
     expect((await get(CLAIMS, 'data-db-0')).spec.storageClassName).toBe('standard');
   });
 
@@ -1257,9 +1257,9 @@ describe('after a run that failed', () => {
       signal: stop.signal,
     });
     const stop = new AbortController();
-    await expect(
-      run(useVolumes, { name, accept: ['replica-data', 'volatile-data', 'later-writes'] }, impatient),
-    ).rejects.toThrow('lost');
+    await expect(run(useVolumes, { name, accept: ['replica-data', 'later-writes'] }, impatient)).rejects.toThrow(
+      'lost',
+    );
     await expect(run(releaseVolumes, { name: (await run(listKeptVolumes))[0].name })).rejects.toThrow(
       '--accept only-copy',
     );
@@ -1327,11 +1327,7 @@ describe('after a run that failed', () => {
     await cluster.waitFor(here(DATA_POLICIES), 'db', ({ status }) => status.history[0].lost !== undefined);
     const [{ name }] = await run(listKeptVolumes);
     await expect(run(useVolumes, { name }, guarded)).rejects.toThrow('--accept later-writes');
-    const { kept } = await run(
-      useVolumes,
-      { name, accept: ['replica-data', 'volatile-data', 'later-writes'] },
-      guarded,
-    );
+    const { kept } = await run(useVolumes, { name, accept: ['replica-data', 'later-writes'] }, guarded);
     expect((await get(CLAIMS, 'data-db-0')).spec.storageClassName).toBe('standard');
     await cluster.waitFor(here(DATA_POLICIES), 'db', ({ status }) => status.history[0].lost === undefined);
     expect(Object.keys((await get(DATA_POLICIES)).metadata.annotations)).toEqual(['perdure.dev/watched-journal']);

@@ -95,7 +95,7 @@ async function applyAsHelm(...objects) {
   for (const each of objects)
     await cluster.client.patch(here(RESOURCES[each.kind]), each.metadata.name, 'apply', each, undefined, {
       fieldManager: 'helm',
-      accept: each.metadata.name.startsWith('perdure-') ? ['only-copy'] : [],
+      force: each.metadata.name.startsWith('perdure-'),
     });
 }
 const ready = () =>

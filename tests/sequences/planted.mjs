@@ -83,8 +83,8 @@ export const PLANTED = {
   ]),
   'harm-as-note': bug('harm that the plan foresees is not refused', /"recreate","pick":0/, [
     'custody/risks.ts',
-    'return options.accept?.includes(id) === true',
-    "return id === 'broken-connections' || options.accept?.includes(id) === true",
+    'boolean => accept.includes(id)',
+    "boolean => id === 'broken-connections' || accept.includes(id)",
   ]),
   'partial-undo': bug('an undo keeps the new image', after('postgresql', 'upgrade', 'apply-new'), [
     'custody/swap/use-set.ts',

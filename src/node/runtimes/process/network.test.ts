@@ -1,7 +1,5 @@
-import { createHash } from 'node:crypto';
-import { createSocket } from 'node:dgram';
 import { existsSync, readFileSync } from 'node:fs';
-import { expect, it, vi } from 'vitest';
+import { expect, it } from 'vitest';
 import { runIp } from './ip-command.ts';
 import { LoopbackNetwork } from './network.ts';
 import { NamespaceNetwork } from './network-namespaces.ts';
@@ -85,42 +83,6 @@ it.skipIf(!usable)('takes away what a killed process had just made, and nothing 
     await after.remove('known');
     await after.close();
   }
-});
-
-it.skipIf(!usable)('takes over the pods of releases that had their bridge on the machine itself', async (context) => {
-  const instance = `earlier ${process.pid}`;
-  const tag = createHash('sha256').update(instance).digest('hex').slice(0, 6);
-  const [bridge, link, name] = [`perdure-${tag}`, `p${tag}01234567`, `perdure-${tag}-0123456789ab`];
-  const ip = (line) => runIp(line.split(' '));
-  // Another Perdure on this host may have any of these ranges.
-  const routes = await ip('-4 route show');
-  const prefix = Array.from({ length: 60 }, (_, i) => `10.${190 + i}`).find((it) => !routes.includes(`${it}.`));
-  try {
-    await ip(`link add ${bridge} type bridge`);
-  } catch {
-    context.skip('no network of our own can be made here');
-  }
-  const network = new NamespaceNetwork(instance);
-  try {
-    await ip(`addr add ${prefix}.0.1/16 dev ${bridge}`);
-    await ip(`link set ${bridge} up`);
-    await ip(`netns add ${name}`);
-    await ip(`link add ${link} type veth peer name eth0 netns ${name}`);
-    await ip(`link set ${link} master ${bridge} up`);
-    await ip(`-n ${name} addr add ${prefix}.7.7/16 dev eth0`);
-    await ip(`-n ${name} link set eth0 up`);
-    await network.open();
-    expect(network.gateway).toBe(`${prefix}.0.1`);
-    // Somebody is there: the neighbour's hardware address becomes known.
-    const socket = createSocket('udp4');
-    socket.send('', 9, `${prefix}.7.7`);
-    await vi.waitFor(async () => expect(await ip(`neigh show ${prefix}.7.7`)).toMatch(/lladdr/), 5_000);
-    socket.close();
-  } finally {
-    await ip(`netns delete ${name}`).catch(() => undefined);
-    await network.close();
-  }
-  expect(await ip('-o link show')).not.toContain(bridge);
 });
 
 it('has Services and pods apart on loopback', async () => {
