@@ -172,9 +172,12 @@ async function endIfDeleted(context: Context, { incoming, outgoing }: Swap): Pro
 async function putIntoService({ context, set: found, sets, takeOver, commit }: Locked, options: UseVolumesOptions) {
   const { namespace, name } = options;
   const workload = workloadNamedIn(name);
+  const reason = `replaced by ${name}`;
   if (found === undefined) {
     commit();
-    return void (await startReplicaSets(context, namespace, workload));
+    await startReplicaSets(context, namespace, workload);
+    // An earlier run has finished the swap, and may have died before it named the volumes that it kept.
+    return sets.find((each) => each.reason === reason);
   }
   const set = asWhole(found);
   await checkUse(context, set, sets, options);
@@ -190,7 +193,7 @@ async function putIntoService({ context, set: found, sets, takeOver, commit }: L
     const current = isUndo || set.kind === 'migration' ? null : await liveVersionOf(context, namespace, set.workload);
     if (current !== null) await stopReplicaSets(context, current);
   };
-  const kept = await useSet(context, set, `replaced by ${name}`, { starts: true, keepsFields: !isUndo, beforeStop });
+  const kept = await useSet(context, set, reason, { starts: true, keepsFields: !isUndo, beforeStop });
   commit();
   await (isUndo ? returnReplicaSets : startReplicaSets)(context, namespace, workload);
   if (set.kind === 'workload' && set.memoryCopy !== undefined) context.warn('next-step', memoryHint(set.memoryCopy));
@@ -215,7 +218,7 @@ export function checkWorkloadVolumes(options: UseVolumesOptions, given: Operatio
 /**
  * Stops the workload, then starts it on kept volumes. The workload gets the configuration that it last had on those
  * volumes. This function waits until the database serves from them.
- * @throws OperationError if a running database may have data that its claims lack, unless `discard` is set
+ * @throws OperationError if a running database may have data that its claims lack, unless that is accepted
  */
 export async function useWorkloadVolumes(options: UseVolumesOptions, given: OperationContext): Promise<UsedVolumes> {
   const context = contextFor(options, given);
