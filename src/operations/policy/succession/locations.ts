@@ -40,28 +40,33 @@ export async function stillHolds(
   return found?.metadata.uid === claimUid && found.metadata.deletionTimestamp === undefined;
 }
 
-/** The status, with the records of deleted StatefulSets passed to their successors. A restore begins a new history. */
+/**
+ * The status, with the records of deleted StatefulSets passed to their successors. A restore or migration begins a new
+ * history. The former one ends at once, because the next `helm upgrade` may remove the token that shows this.
+ */
 export async function withSuccessors(
   client: Reads,
   { metadata, status = {} }: DataPolicy,
   sets: readonly StatefulSet[],
 ): Promise<PolicyStatus> {
-  const heirs = new Map<string, string>();
+  const successors = new Map<string, string>();
+  const ended = new Set<string>();
   for (const location of status.locations ?? []) {
     const set = sets.find((each) => each.metadata.name === location.statefulSet);
     const uid = set && lastingUid(set);
-    if (!uid || uid === location.setUid || isRestoredSince(set, location)) continue;
-    if (await stillHolds(client, metadata.namespace ?? '', location)) heirs.set(location.setUid, uid);
+    if (!uid || uid === location.setUid) continue;
+    if (isRestoredSince(set, location)) ended.add(location.setUid);
+    else if (await stillHolds(client, metadata.namespace ?? '', location)) successors.set(location.setUid, uid);
   }
-  if (heirs.size === 0) return status;
+  if (successors.size === 0 && ended.size === 0) return status;
   const passed = <T extends { readonly setUid: string }>(each: T): T => ({
     ...each,
-    setUid: heirs.get(each.setUid) ?? each.setUid,
+    setUid: successors.get(each.setUid) ?? each.setUid,
   });
   return {
     ...status,
     locations: (status.locations ?? []).map(passed),
-    ...(status.history && { history: status.history.map(passed) }),
+    ...(status.history && { history: status.history.filter(({ setUid }) => !ended.has(setUid)).map(passed) }),
   };
 }
 
