@@ -9,6 +9,10 @@ export interface Node {
   readonly listening: boolean;
   /** The free bytes in the fullest data directory. */
   readonly free: number | null;
+  /** Whether a start goes on with an interrupted bootstrap, and skips the ranges that it has. */
+  readonly resumesBootstrap: boolean;
+  /** When a server first started on these volumes, and made the directories of the keyspace `system`. */
+  readonly createdAt: number | null;
 }
 
 /** Normalizes an IP address for comparison. Java prints IPv6 addresses in full, whereas Kubernetes abbreviates them. */
@@ -18,11 +22,16 @@ const canonical = (address: string): string =>
 export function parseNode(text: string, podAddress: string): Node {
   const field = (name: string): string => new RegExp(`^${name}=(.*)$`, 'm').exec(text)?.[1] ?? '';
   const free = [...text.matchAll(/^free=(\d+)$/gm)].map(([, size]) => Number(size) * 1024);
+  const created = [...text.matchAll(/^created=(\d+)$/gm)].map(([, seconds]) => Number(seconds) * 1000);
+  // Cassandra 5 exits instead, unless the property is set.
+  const resumesByDefault = !(Number.parseInt(field('version'), 10) >= 5);
   return {
     address: canonical(field('address') || podAddress),
     version: field('version') || null,
     listening: field('listening') === 'true',
     free: free.length === 0 ? null : Math.min(...free),
+    resumesBootstrap: field('resets') === '' ? resumesByDefault : field('resets') !== 'true',
+    createdAt: created.length === 0 ? null : Math.min(...created),
   };
 }
 

@@ -118,7 +118,7 @@ describe("Cassandra's verdicts", () => {
 
 describe("Cassandra's actions", () => {
   /** A session on recorded answers. `changes` collects the other commands. */
-  function recorded(answers = {}, { sstables = 'oa', progress = '', version = '5.0.6' } = {}) {
+  function recorded(answers = {}, { sstables = 'oa', progress = '', version = '5.0.6', facts = '' } = {}) {
     const changes = [];
     const replies = {
       status,
@@ -132,7 +132,7 @@ describe("Cassandra's actions", () => {
       if (command[4] === 'list') return progress;
       if (command[4] === 'forget') return `${changes.push(`restart ${name} without ${command[5]}`)}`;
       if (command[5] === 'sjk') return `StorageService\n${replies[command.at(-1)]}\n`;
-      const node = `listening=true\nfree=1000000\nversion=${version}`;
+      const node = `listening=true\nfree=1000000\nversion=${version}\n${facts}`;
       if (command.length === 3) return command[2].includes('Data.db') ? sstables : node;
       if (!(command[5] in replies)) changes.push(`${command[5]} ${name}`);
       return replies[command[5]] ?? '';
@@ -182,6 +182,20 @@ describe("Cassandra's actions", () => {
     const { session, changes } = recorded({ ...joining, ...answers }, node);
     await scaleUp.join(session, task);
     expect(changes).toEqual(restarts ? ['restart c without available_ranges_v2'] : []);
+  });
+
+  it.for([
+    ['has restarted on Cassandra 4', 'CassandraBootstrapInDoubt', { ...FOUR, ...STORED, facts: 'created=50' }],
+    ['is of unknown age on Cassandra 4', 'CassandraBootstrapInDoubt', { ...FOUR, ...STORED }],
+    ['is told to resume on Cassandra 5', 'CassandraBootstrapInDoubt', { ...STORED, facts: 'created=50\nresets=false' }],
+    ['is in its first run', 'CassandraCleaningUp', { ...FOUR, ...STORED, facts: 'created=101' }],
+    ['has streamed everything since its restart', 'CassandraCleaningUp', { ...FOUR, facts: 'created=50' }],
+    ['forgets its progress at each start', 'CassandraCleaningUp', { ...FOUR, ...STORED, facts: 'resets=true' }],
+    ['has restarted on Cassandra 5', 'CassandraCleaningUp', { ...STORED, facts: 'created=50' }],
+  ] as const)('judges a cleanup after a node that %s', async ([, reason, node]) => {
+    const { session, changes } = recorded({ tablestats: 'Number of partitions (estimate): 2\n' }, node);
+    const step = await scaleUp.rebalance(session, { member: '', newMembers: ['c'] });
+    expect([step.why.reason, changes]).toEqual([reason, reason === 'CassandraCleaningUp' ? ['cleanup a'] : []]);
   });
 
   it('never forces a decommission below the replication factor', async () => {

@@ -4,6 +4,7 @@
 import { parseTime } from '../../../base/time.ts';
 import type { Peer, Session } from '../driver.ts';
 import { JAVA, shell } from '../shell/script.ts';
+import type { Node } from './answers.ts';
 import { nodetool } from './client.ts';
 import progress from './progress.sh?raw' with { type: 'text' };
 import server from './server.sh?raw' with { type: 'text' };
@@ -23,11 +24,19 @@ async function writeTimes(session: Session, peer: Peer, operation: Operation): P
 export const hasStoredProgress = async (session: Session, peer: Peer, operation: Operation): Promise<boolean> =>
   (await writeTimes(session, peer, operation)).length > 0;
 
+function startOf({ pod, container }: Peer): number {
+  const status = pod.status.containerStatuses?.find(({ name }) => name === container.name);
+  return parseTime(status?.state?.running?.startedAt);
+}
+
 /** Whether a bootstrap has left records before the container started. This needs no answer from the server. */
-export async function hasInheritedProgress(session: Session, peer: Peer): Promise<boolean> {
-  const status = peer.pod.status.containerStatuses?.find(({ name }) => name === peer.container.name);
-  const startedAt = parseTime(status?.state?.running?.startedAt);
-  return (await writeTimes(session, peer, 'bootstrap')).some((writtenAt) => writtenAt < startedAt);
+export const hasInheritedProgress = async (session: Session, peer: Peer): Promise<boolean> =>
+  (await writeTimes(session, peer, 'bootstrap')).some((writtenAt) => writtenAt < startOf(peer));
+
+/** Whether a node that has joined may have resumed an interrupted bootstrap before Perdure could restart it. */
+export async function mayHaveSkippedRanges(session: Session, peer: Peer, node: Node): Promise<boolean> {
+  const isFirstRun = node.createdAt !== null && node.createdAt >= startOf(peer);
+  return node.resumesBootstrap && !isFirstRun && hasStoredProgress(session, peer, 'bootstrap');
 }
 
 export const bootstrapStatistics = (session: Session, peer: Peer): Promise<string> =>

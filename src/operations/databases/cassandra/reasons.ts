@@ -34,5 +34,7 @@ export const CASSANDRA_REASONS = reasons({
   CassandraCleaningUp: (p: { member: string }) => `dropping the ranges that ${p.member} no longer owns`,
   CassandraNotBootstrapped: (p: { member: string }) =>
     `${p.member} took its tokens without streaming their data, as a seed does, so a cleanup could drop the last copies; run nodetool rebuild on it`,
+  CassandraBootstrapInDoubt: (p: { member: string }) =>
+    `${p.member} has restarted, and may have resumed its bootstrap without the latest writes, so a cleanup could drop their last copies; run nodetool repair --full on it and nodetool cleanup on the others, then override the step rebalance`,
   CassandraUpgradingSSTables: (p: { member: string }) => `rewriting the SSTables of ${p.member} in the new format`,
 });

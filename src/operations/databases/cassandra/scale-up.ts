@@ -16,6 +16,7 @@ import {
   forgetAndRestart,
   hasInheritedProgress,
   hasStoredProgress,
+  mayHaveSkippedRanges,
   restartAfresh,
 } from './progress.ts';
 import { CASSANDRA_REASONS as WHY } from './reasons.ts';
@@ -111,8 +112,11 @@ const rebalance: ScaleUpAction = async (session, { newMembers, state = '' }) => 
   if (unsettled !== null) return waitingFor(unsettled);
   for (const name of state === '' ? newMembers : []) {
     const newcomer = peerNamed(session, name);
-    if (newcomer === undefined) return waitingFor(joining.NewMemberNotRunning({ member: name }));
+    const node = cluster.members.find((each) => each.name === name);
+    if (newcomer === undefined || node === undefined) return waitingFor(joining.NewMemberNotRunning({ member: name }));
     if (!(await hasStreamed(session, newcomer))) return blockedBy(WHY.CassandraNotBootstrapped({ member: name }));
+    if (await mayHaveSkippedRanges(session, newcomer, node))
+      return blockedBy(WHY.CassandraBootstrapInDoubt({ member: name }));
   }
   return (await begin(session, peer, 'cleanup', '--jobs', '1')) ? { ...cleaning, state: peer.name } : cleaning;
 };
