@@ -106,6 +106,29 @@ it.skipIf(!has('mariadb-install-db'))("MariaDB's short-lived log is kept until t
 
 describe.skipIf(!has('redis-server'))("the copy of Redis's data", () => {
   const [SAVES, APPENDS] = ['save 3600 1', 'appendonly yes'];
+  const inspect = (server, path) => restartOf('redis').copies.inspect(async (each) => String(server.run(each)), path);
+
+  it.each([
+    SAVES,
+    APPENDS,
+  ])('is recognized after a restart with %j, also once the files are replaced', async (settings) => {
+    const server = await started({
+      ping: 'PING\n',
+      shell: {
+        initialize: ':',
+        serve: `redis-server --${settings} --bind 127.0.0.1 --port $PERDURE_PORT`,
+        client: 'redis-cli -p $PERDURE_PORT | grep .',
+      },
+    });
+    server.ask('SET a 1\nSAVE\n');
+    const [path] = String(server.run(restartOf('redis').copies.keep('copy'))).split('\n');
+    await server.stop();
+    await server.start();
+    expect((await inspect(server, path)).files).toBe('kept');
+    server.ask('SAVE\nBGREWRITEAOF\n');
+    await until('the rewrite has ended', () => server.ask('INFO\n').includes('aof_rewrite_in_progress:0'));
+    expect((await inspect(server, path)).files).toBe('kept');
+  });
 
   it.each([SAVES, APPENDS])('is not called for if clients have emptied a server with %j', async (settings) => {
     const server = await started({
@@ -122,7 +145,7 @@ describe.skipIf(!has('redis-server'))("the copy of Redis's data", () => {
     await until('the rewrite has ended', () => server.ask('INFO\n').includes('aof_rewrite_in_progress:0'));
     await server.stop();
     await server.start();
-    expect(String(server.run(copies.source(path)))).not.toContain('other');
+    expect((await inspect(server, path)).files).not.toBe('other');
   });
 
   it.each([
@@ -143,7 +166,7 @@ describe.skipIf(!has('redis-server'))("the copy of Redis's data", () => {
     await server.stop();
     await server.start();
     server.ask('SET b 1\nCONFIG SET maxmemory 1 maxmemory-policy allkeys-lru\n');
-    expect(String(server.run(copies.source(path)))).toBe(`${source}\n${verdict}\n`);
+    expect(await inspect(server, path)).toEqual({ source, files: verdict, hasRemovalsByClients: false });
     if (verdict !== 'evicted') return;
     server.run(copies.returnFiles(path, source));
     await server.stop();
@@ -173,8 +196,8 @@ describe.skipIf(!has('redis-server'))("the copy of Redis's data", () => {
     writeFileSync(`${server.folder}/redis.conf`, after);
     await server.start();
     expect(server.ask('SET between 1\nSAVE\nKEYS *\n')).toBe('OK\nOK\nbetween\n');
-    const [loaded, files] = String(server.run(copies.source(path))).split('\n');
-    expect([loaded === source, files]).toEqual([false, 'other']);
+    const loaded = await inspect(server, path);
+    expect([loaded.source === source, loaded.files]).toEqual([false, 'other']);
     server.run(copies.putBack(path));
     await server.start();
     expect(server.ask('KEYS *\n')).toBe('former\n');

@@ -191,7 +191,7 @@ export class Containers {
     if (verb === 'keep-copy')
       return this.database.keepCopy(this.member(pod), rest[0]) ? `${rest[0]}\n${this.member(pod).layout}\n` : '';
     if (verb === 'data-source')
-      return `${this.member(pod).layout}\n${this.database.compareWithCopy(this.member(pod), rest[0])}\n`;
+      return `source:${this.member(pod).layout}\n${this.database.hasLoadedCopy(this.member(pod), rest[0]) ? 'confirmed:yes' : ''}\n`;
     if (verb === 'hold-follower') return this.database.holdFollower(this.member(pod), rest[0]);
     if (verb === 'return-files') return this.database.returnFiles(this.member(pod), ...rest);
     if (verb === 'put-back') return this.database.putBack(this.member(pod), rest[0]);

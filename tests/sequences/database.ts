@@ -189,9 +189,9 @@ export class Database {
     return volume.data !== null;
   }
 
-  compareWithCopy({ volume, data }, directory) {
+  hasLoadedCopy({ volume, data }, directory) {
     const rows = new Set(data?.rows);
-    return volume.directories?.[directory]?.rows.every((row) => rows.has(row)) ? 'kept' : '';
+    return volume.directories?.[directory]?.rows.every((row) => rows.has(row));
   }
 
   deleteCopy({ name, volume }, directory) {

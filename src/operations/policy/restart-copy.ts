@@ -7,7 +7,7 @@ import type { Identity, MemberFacts } from '../base/member-facts.ts';
 import { shortened } from '../base/text.ts';
 import { restartOf } from '../databases/day-two.ts';
 import { electsLeader } from '../databases/failover.ts';
-import type { DataCopies } from '../databases/restart/driver.ts';
+import type { DataCopies, LoadedData } from '../databases/restart/driver.ts';
 import { driverOf } from '../members/driver.ts';
 import { whyDataLost } from '../members/history.ts';
 import type { DatabaseClient } from './database-client.ts';
@@ -21,12 +21,10 @@ export const HOLD_SECONDS = 120;
 const PUT_BACK_MS = 30 * 60_000;
 const PREFIX = '.perdure-before-restart-';
 
-interface Start {
+const UNREADABLE: LoadedData = { source: undefined, files: undefined, hasRemovalsByClients: false };
+
+interface Start extends Pick<LoadedData, 'source' | 'files'> {
   readonly isLossRecorded: boolean;
-  /** The files that the member has loaded. Undefined if they could not be read. */
-  readonly source: string | undefined;
-  /** What those files show: `kept`, `other`, `evicted` or nothing. */
-  readonly files: string | undefined;
   readonly items: number | undefined;
   /** It has only just started, so clients have had little time to delete anything. */
   readonly isWatched: boolean;
@@ -92,6 +90,11 @@ export class RestartCopy {
     return this.#database.exec(this.#found, this.#member, command, timeoutMs);
   }
 
+  /** Files that cannot be read prove no start, and refute no loss. */
+  #inspect(copies: DataCopies, path: string): Promise<LoadedData> {
+    return copies.inspect((command) => this.#exec(command), path).catch(() => UNREADABLE);
+  }
+
   /** Call it once the member is saved. The copy is named after its pod, so that of an earlier restart is never replaced. */
   async keep(podUid: string): Promise<DataCopy | undefined> {
     const [path, source] = (await this.#exec(this.#copies!.keep(`${PREFIX}${podUid.slice(0, 8)}`))).split('\n');
@@ -132,9 +135,7 @@ export class RestartCopy {
         return isLossRecorded ? 'unproved' : 'same';
       return isWatched && !this.#isManaged ? 'other' : 'unproved';
     }
-    // `judgeStart` proves nothing without these lines.
-    const printed = await this.#exec(this.#copies.source(copy.path)).catch(() => undefined);
-    const [source, files] = printed?.split('\n') ?? [];
+    const { source, files } = await this.#inspect(this.#copies, copy.path);
     return judgeStart(copy, { isLossRecorded, source, files, items: this.identity.items, isWatched });
   }
 
@@ -143,10 +144,8 @@ export class RestartCopy {
     const { history = [] } = this.#found.snapshot.data ?? {};
     const seemsLost = history.some(({ member, lost }) => member === this.#member && lost !== undefined);
     if (this.#copies === undefined || this.#report?.role !== 'leader' || !seemsLost) return false;
-    // Without this evidence, the loss stands.
-    const printed = await this.#exec(this.#copies.source(path)).catch(() => '');
-    const [loaded, , cause] = printed.split('\n');
-    return loaded === source && cause === 'removed-by-clients';
+    const loaded = await this.#inspect(this.#copies, path);
+    return loaded.source === source && loaded.hasRemovalsByClients;
   }
 
   /** Restarts the member's container on the copy. It may also fail because the container has ended with its server. */

@@ -35,16 +35,24 @@ export interface RestartDriver {
   readonly seeder?: Seeder;
 }
 
+export interface LoadedData {
+  /** Names the files from which a server with the running settings loads its data. */
+  readonly source: string | undefined;
+  /**
+   * Whether it has loaded the copy's files or their successors. Undefined if its files no longer tell, and `evicted` if
+   * its new settings have made it drop items.
+   */
+  readonly files: 'kept' | 'other' | 'evicted' | undefined;
+  /** It has loaded as much as the copy has, and clients have removed items since. */
+  readonly hasRemovalsByClients: boolean;
+}
+
 /** The commands that keep a copy of a server's data on its volume, out of the reach of its next start. */
 export interface DataCopies {
-  /** Makes the copy under this name. Prints its path and then the first line of `source`, or nothing if there is no data. */
+  /** Makes the copy under this name. Prints its path and then the server's `LoadedData.source`, or nothing if there is no data. */
   keep(name: string): readonly string[];
-  /**
-   * Prints a line that names the files from which a server with the running settings loads its data. A second line is
-   * `kept` or `other`, if those files show whether it has loaded the data of the copy at `path`. A third is
-   * `removed-by-clients`, if it has loaded as much as the copy has, and clients have removed items since.
-   */
-  source(path: string): readonly string[];
+  /** Compares what the server has loaded with the copy at `path`. `exec` runs a command in its container. */
+  inspect(exec: (command: readonly string[]) => Promise<string>, path: string): Promise<LoadedData>;
   /** Sets the server's data aside below `path`, and returns the copy to `source`, for a restart with the former settings. */
   returnFiles(path: string, source: string): readonly string[];
   /** Runs in a follower, and keeps it from copying a restarted leader for this long. 0 ends that. */

@@ -93,53 +93,19 @@ saved_at() {
   [ -n "$hex" ] && echo $((0x$hex))
 }
 
-# Whether the snapshot, which was saved at $1, is still the one that the server has loaded. Redis 6 does not count its saves.
-is_as_loaded() {
-  [ "$1" -ge $(($(date +%s) - $(field uptime_in_seconds "$info") - 2)) ] || return 0
-  case $stats in *cmdstat_save:* | *cmdstat_flushall:*) return 1 ;; esac
-  [ "$(field rdb_last_bgsave_time_sec "$info")$(field rdb_bgsave_in_progress "$info")" = -10 ]
-}
-
-# A master with replicas stores its replication offset in each snapshot, and since Redis 7 reports the one that it has loaded.
-continues_stream() {
-  former=$(cat "$1/replication" 2>/dev/null) && [ "$(field master_replid2 "$info")" = "$(field master_replid "$former")" ] &&
-    [ "$(field second_repl_offset "$info")" -gt "$(field master_repl_offset "$former")" ]
-}
-
-# Prints "kept" if the server has loaded the files of the copy or their successors, "other" if it has not, and nothing
-# if its files no longer tell. Prints "evicted" if its new settings have made it drop keys.
-compare() {
-  loaded=$(field rdb_last_load_keys_loaded "$info")$(field rdb_last_load_keys_expired "$info")
-  if has_evicted "$1"; then echo evicted
-  elif [ -e "$proof" ]; then echo kept
-  elif [ "$appends" = yes ]; then
-    for now in "$source" "$source".*; do
-      for former in "$1"/*.* "$1"/appendonlydir/*; do
-        # shellcheck disable=SC3013
-        if [ "$now" -ef "$former" ]; then echo kept; return; fi
-      done
+# Whether one of the server's append-only files is a file of the copy $1.
+shares_file() {
+  for now in "$source" "$source".*; do
+    for former in "$1"/*.* "$1"/appendonlydir/*; do
+      # shellcheck disable=SC3013
+      if [ "$now" -ef "$former" ]; then return 0; fi
     done
-    # These files existed before the copy, and were not in use then.
-    # shellcheck disable=SC3013
-    if [ -e "$source.manifest" ] && [ "$source.manifest" -ot "$1/kept-at" ]; then echo other; return; fi
-    # A later base file is the result of a rewrite, and may be empty because clients have deleted every key.
-    [ -d "$1" ] && [ -e "$source.1.incr.aof" ] || return 0
-    [ "$loaded$(field aof_rewrites "$info")" != 000 ] || echo other
-  elif [ -n "$saved" ] && is_as_loaded "$saved" &&
-    former=$(saved_at "$1/dump.rdb" || grep . "$1/kept-at" 2>/dev/null); then
-    if [ "$saved" -lt "$former" ]; then echo other; else echo kept; fi
-  elif [ "$loaded" = 00 ] || [ ! -e "$source" ]; then echo other
-  elif continues_stream "$1"; then echo kept
-  fi
+  done
+  return 1
 }
 
-# Whether the server has loaded as much as the copy $1 has. Before Redis 7, a snapshot leaves no evidence of that.
-has_loaded_all() {
-  if [ "$appends" != yes ]; then
-    loaded=$(field rdb_last_load_keys_loaded "$info") expired=$(field rdb_last_load_keys_expired "$info")
-    [ -n "$loaded" ] && [ "$((loaded + expired))" = "$(cat "$1/keys" 2>/dev/null)" ]
-    return
-  fi
+# Whether the server uses every append-only file of the copy $1, and each still has its recorded end.
+has_recorded_ends() {
   [ -s "$1/ends" ] || return
   while read -r size end part; do
     # shellcheck disable=SC3013
@@ -149,20 +115,26 @@ has_loaded_all() {
   done <"$1/ends"
 }
 
-# Whether clients have run a command that can remove a key. Those that a start replays from a file are not counted.
-has_removals() { printf '%s\n' "$stats" | grep -Eq '^cmdstat_[a-z]*(del|unlink|flush|pop|rem|move|trim|expire)'; }
+# flag NAME COMMAND...
+flag() { name=$1 && shift && if "$@"; then echo "$name:yes"; else echo "$name:no"; fi; }
 
-# The server's next save or rewrite replaces the files that it has loaded, so a match is recorded for this process.
-data_source() {
+# Prints facts about the server and the copy $1 in the form of INFO. loaded-data.ts judges them.
+describe_start() {
   # Read first, so that the statistics include any save that has written this snapshot.
   saved=$(saved_at "$source")
   info=$(ask INFO) && stats=$(ask INFO commandstats) || exit 1
-  proof=$1/loaded-by-$(field run_id "$info")
-  found=$(compare "$1")
-  [ "$found" != kept ] || touch "$proof" 2>/dev/null
-  printf '%s\n' "$source" "$found"
-  case $found in other | evicted) return ;; esac
-  if has_removals && has_loaded_all "$1"; then echo removed-by-clients; fi
+  printf '%s\n' "$info" "$stats" "source:$source" "appends:$appends" "saved_at:$saved" "now:$(date +%s)" \
+    "copy_saved_at:$(saved_at "$1/dump.rdb" || cat "$1/kept-at" 2>/dev/null)" "copy_keys:$(cat "$1/keys" 2>/dev/null)"
+  sed -n 's/^master_repl/copy_&/p' "$1/replication" 2>/dev/null
+  flag evicted_under_lower_limit has_evicted "$1"
+  flag confirmed test -e "$1/loaded-by-$(field run_id "$info")"
+  flag copy_exists test -d "$1"
+  flag source_exists test -e "$source"
+  flag shares_file shares_file "$1"
+  flag recorded_ends has_recorded_ends "$1"
+  flag first_increment test -e "$source.1.incr.aof"
+  flag manifest_exists test -e "$source.manifest"
+  flag manifest_older test "$source.manifest" -ot "$1/kept-at"
 }
 
 # Turns the copy's append-only files into a snapshot, which a server can load whatever its settings.
@@ -248,7 +220,7 @@ put_back() {
 
 case $1 in
   keep-copy) keep "$2" ;;
-  data-source) data_source "$2" ;;
+  data-source) describe_start "$2" ;;
   return-files) return_files "$2" "$3" ;;
   put-back) put_back "$2" ;;
 esac

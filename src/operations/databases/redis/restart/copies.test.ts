@@ -3,7 +3,9 @@ import { appendFileSync, lstatSync, mkdirSync, mkdtempSync, rmSync, symlinkSync,
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
+import { infoOf } from '../info.ts';
 import COPIES from './copies.sh?raw' with { type: 'text' };
+import { loadedDataOf } from './loaded-data.ts';
 
 const home = mkdtempSync(join(tmpdir(), 'perdure-aof-'));
 afterAll(() => rmSync(home, { recursive: true }));
@@ -68,7 +70,7 @@ describe.for(SHELLS)('with %s', ([program, ...words]) => {
     expect(copy).toBe(join(directory, 'copy'));
     const blamesClients = (called, loaded = 0) => {
       const reported = `rdb_last_load_keys_loaded:${loaded}\nrdb_last_load_keys_expired:1\nevicted_keys:0`;
-      return run({ called, reported }, 'data-source', copy).endsWith('\nremoved-by-clients\n');
+      return loadedDataOf(infoOf(run({ called, reported }, 'data-source', copy))).hasRemovalsByClients;
     };
     return { incr, copy, blamesClients };
   }
