@@ -12,7 +12,7 @@ export { type ReleaseVolumesOptions, releaseVolumes } from './backup/release-vol
 export { CheckFailed } from './backup/restore/check-failed.ts';
 export type { Check } from './backup/restore/checks.ts';
 export { type ExtractOptions, type ExtractResult, extract } from './backup/restore/extract.ts';
-export type { RestoreOptions } from './backup/restore/plan.ts';
+export type { RestoreOptions } from './backup/restore/request.ts';
 export { planRestore, type RestorePlan, restore } from './backup/restore/restore.ts';
 export type { RestoreResult } from './backup/restore/result.ts';
 export type { Query } from './backup/restore/run.ts';

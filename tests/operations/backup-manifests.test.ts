@@ -2,8 +2,9 @@ import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { Client } from '../../src/client/client.ts';
 import { manifestsFor } from '../../src/operations/backup/manifests.ts';
+import { targetOf } from '../../src/operations/backup/restore/adapt/index.ts';
+import { MODES } from '../../src/operations/backup/restore/mode.ts';
 import { applyPolicy, checkPlace } from '../../src/operations/backup/restore/place.ts';
-import { targetOf } from '../../src/operations/backup/restore/target.ts';
 import { contextOf } from '../../src/operations/base/context.ts';
 import { DATA_PROFILE_CRD } from '../../src/operations/crds/data-profile.ts';
 import { OPERATOR_CRDS } from '../../src/operations/crds/index.ts';
@@ -45,7 +46,11 @@ async function task(namespace: string, { more = [] as object[], sourceIsGone = f
     spec: { statefulSet: 'pg', profile: 'mine' },
     status: { bytes: 0 },
   };
-  return targetOf(contextOf({ client: other.client }), { manifests, backup }, { namespace, test: false, sourceIsGone });
+  return targetOf(
+    contextOf({ client: other.client }),
+    { manifests, backup },
+    { namespace, mode: MODES.create, sourceIsGone },
+  );
 }
 
 beforeAll(async () => {

@@ -16,6 +16,7 @@ import { whyNotDirect } from '../../src/operations/backup/direct/choose.ts';
 import { requestTo } from '../../src/operations/backup/direct/served.ts';
 import { verifiesWhileLoading } from '../../src/operations/backup/restore/checksums.ts';
 import { dataIn, sendFiles } from '../../src/operations/backup/restore/input.ts';
+import { MODES } from '../../src/operations/backup/restore/mode.ts';
 import { CorruptBackup, openBackup } from '../../src/operations/backup/stored.ts';
 import { DirectoryStore } from '../../src/operations/backup/stores/directory-store.ts';
 import { consistsOf } from '../../src/operations/backup/stores/s3/bucket.ts';
@@ -250,8 +251,8 @@ it('sends only encrypted backups to a store without TLS', () => {
 
 it('verifies a backup first if the restore overwrites data', () => {
   const stored = { store: { remote: { hasTls: true } }, backup: { spec: {}, status: { bytes: 1e9 } } };
-  const isLate = (target, swaps) =>
-    verifiesWhileLoading({ context: {}, stored, pieces: [], swaps, target: { volumes: [], peers: [], ...target } });
-  expect([isLate({}), isLate({ inPlace: true }, {})]).toEqual([true, true]);
-  expect([isLate({ inPlace: true }), isLate({ inPlace: true, peers: [{}] }, {})]).toEqual([false, false]);
+  const isLate = (mode, peers = []) =>
+    verifiesWhileLoading({ context: {}, stored, pieces: [], target: { volumes: [], peers, mode } });
+  expect([isLate(MODES.create), isLate(MODES.swap)]).toEqual([true, true]);
+  expect([isLate(MODES.overwrite), isLate(MODES.swap, [{}])]).toEqual([false, false]);
 });

@@ -269,7 +269,7 @@ export const PLANTED = {
   'restored-twin': bug(
     'a restore starts the former workload beside the new one',
     after('migrates', '"release"', '"restore"'),
-    ['backup/restore/abandoned.ts', 'inPlace && journal === null', 'false'],
+    ['backup/restore/abandoned.ts', 'mode.replacesWorkload && journal === null', 'false'],
   ),
 };
 

@@ -175,6 +175,27 @@ describe('architecture', () => {
     expect(breaches).toEqual([]);
   });
 
+  it('has no import cycle in src/operations/backup, not even of types', () => {
+    const imports = new Map(
+      files
+        .filter(({ name }) => name.startsWith('operations/backup/'))
+        .map(({ path, name, text }) => [
+          name,
+          [...text.matchAll(/(?:from|import\()\s*'(\.[^']+)'/g)].map(([, target]) =>
+            relative(src, resolve(dirname(path), target!)),
+          ),
+        ]),
+    );
+    const visited = new Set<string>();
+    const cyclesFrom = (name: string, trail: readonly string[]): readonly string[] => {
+      if (trail.includes(name)) return [[...trail.slice(trail.indexOf(name)), name].join(' -> ')];
+      if (visited.has(name)) return [];
+      visited.add(name);
+      return (imports.get(name) ?? []).flatMap((target) => cyclesFrom(target, [...trail, name]));
+    };
+    expect([...imports.keys()].flatMap((name) => cyclesFrom(name, []))).toEqual([]);
+  });
+
   it.each([
     ['the names of databases', DATABASE_NAME, []],
     ['the kinds of backup', BACKUP_FORM, []],

@@ -21,7 +21,7 @@ const setWith = (container: object): KubeObject =>
   });
 const service = object('Service', { spec: { type: 'LoadBalancer', externalIPs: ['192.0.2.1'], selector: labels } });
 const moved = (objects: readonly KubeObject[], test = false) =>
-  setApart([...objects, service], { from: 'shop', to: 'copy', profile: patroni, test });
+  setApart([...objects, service], { from: 'shop', to: 'copy', profile: patroni, isPrivate: test });
 
 it.each([
   ['host=db-0.db.shop.svc.cluster.local', 'host=db-0.db.copy.svc.cluster.local'],

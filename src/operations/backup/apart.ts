@@ -7,12 +7,13 @@ import { containerFor, type DataProfile } from '../members/index.ts';
 import { movedTo } from '../workload/owners.ts';
 import { isWorkload } from '../workload/workload.ts';
 
-interface Move {
+export interface Move {
   /** The source namespace; `to` is the target namespace. */
   readonly from: string;
   readonly to: string;
   readonly profile: DataProfile | undefined;
-  readonly test: boolean;
+  /** No client may reach the copy, as in a restore test. */
+  readonly isPrivate: boolean;
   /** The background work to turn off. */
   readonly quiet?: Quiet | undefined;
   /** Other objects that move to the target namespace together with the saved objects. */
@@ -35,7 +36,10 @@ const withArguments = (workload: KubeObject, edit: (words: readonly string[]) =>
   }));
 
 /** Rewrites a backup's objects so that the restored copy neither joins nor disturbs the original database. */
-export function setApart(saved: readonly KubeObject[], { from, to, profile, test, quiet, peers = [] }: Move): Apart {
+export function setApart(
+  saved: readonly KubeObject[],
+  { from, to, profile, isPrivate, quiet, peers = [] }: Move,
+): Apart {
   const { rewrite = [], shares: signs = [], namespaceVariable } = backupMethodOf(profile) ?? {};
   const { rewrite: quieting = [], editArguments } = quiet ?? {};
   const rules = [...rewrite, ...quieting, ...addressRules([...saved, ...peers], from, to)];
@@ -55,10 +59,10 @@ export function setApart(saved: readonly KubeObject[], { from, to, profile, test
     .map((object) => (editArguments && isWorkload(object) ? withArguments(object, editArguments) : object))
     .map((object) => (from === to ? object : { ...object, metadata: movedTo(to, object.metadata) }))
     .map((object) => {
-      if (object.kind === 'Service' && test) return unpublished(object);
+      if (object.kind === 'Service' && isPrivate) return unpublished(object);
       // Make the ConfigMap or Secret mutable. restore/offline.ts may edit it later, to cut the test off from the
       // source.
-      if (object.immutable && test) return { ...object, immutable: false };
+      if (object.immutable && isPrivate) return { ...object, immutable: false };
       const needsVariable = isWorkload(object) && namespaceVariable !== undefined && shares.size === 0;
       return needsVariable ? withNamespaceIn(namespaceVariable, object, profile) : object;
     });

@@ -5,7 +5,8 @@ import { nameOf } from '../workload/objects.ts';
 import { partnersAmong } from '../workload/partners.ts';
 import type { Backup } from './format.ts';
 import { isPartner, joinManifests, joinSets, splitSets } from './joint.ts';
-import { targetOf } from './restore/target.ts';
+import { targetOf } from './restore/adapt/index.ts';
+import { MODES } from './restore/mode.ts';
 
 const setOf = (name: string, serviceName = 'peers', { image = 'kafka', replicas = 1, args = [] as string[] } = {}) =>
   ({
@@ -33,11 +34,11 @@ describe('a backup of several StatefulSets', () => {
     const status = { bytes: 0, files: [], partners: [{ name: 'b' }] };
     const backup = { metadata: { namespace: 'shop' }, spec: { statefulSet: 'b', profile: 'kafka' }, status };
     const context = contextOf({ client: { list: async () => ({ items: [] }) } });
-    const objectsOf = async (test) =>
+    const objectsOf = async (mode) =>
       (
-        await targetOf(context, { backup, manifests: [open, all[1]] }, { namespace: 'copy', test, isLaterPart: true })
+        await targetOf(context, { backup, manifests: [open, all[1]] }, { namespace: 'copy', mode, isLaterPart: true })
       ).objects.map(nameOf);
-    expect([await objectsOf(true), await objectsOf(false)]).toEqual([[], ['open']]);
+    expect([await objectsOf(MODES.test), await objectsOf(MODES.create)]).toEqual([[], ['open']]);
   });
 
   it('is complete only if every set is, and gives each set its own claims back', () => {

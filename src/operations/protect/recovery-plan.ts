@@ -7,7 +7,7 @@ import { isWorthAHelper } from '../backup/direct/choose.ts';
 import { sourceBytesOf } from '../backup/format.ts';
 import { keyIdsOf } from '../backup/history/keys.ts';
 import { piecesOfLog } from '../backup/log-pieces.ts';
-import type { RestoreOptions } from '../backup/restore/plan.ts';
+import type { RestoreOptions } from '../backup/restore/request.ts';
 import { type SavedSchedule, savedSchedules } from '../backup/saved-schedules.ts';
 import { openBackup, type StoredBackup } from '../backup/stored.ts';
 import type { ScheduleSpec } from '../base/backup-schedule.ts';

@@ -12,7 +12,7 @@ import type { History } from '../backup/history/rivals.ts';
 import { readHistories } from '../backup/history/rivals.ts';
 import { replacementOf } from '../backup/history/takeovers.ts';
 import { findBackup, locateBackup } from '../backup/restore/find.ts';
-import type { RestoreOptions } from '../backup/restore/plan.ts';
+import type { RestoreOptions } from '../backup/restore/request.ts';
 import { liveSourceOf } from '../backup/restore/rest-of-log.ts';
 import type { RestoreState } from '../backup/restore/state.ts';
 import type { StoredBackup } from '../backup/stored.ts';

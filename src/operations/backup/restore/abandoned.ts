@@ -17,8 +17,10 @@ import { setName, unfinishedSwap } from '../../custody/volume-sets/set.ts';
 import { setsIn } from '../../custody/volume-sets/store.ts';
 import { nameOf } from '../../workload/objects.ts';
 import { claimIn } from '../../workload/pods/claims.ts';
+import { firstMember } from '../../workload/workload.ts';
 import { currentOf } from './in-place.ts';
 import { loaderPodName } from './loader.ts';
+import type { IsLeftOver } from './place.ts';
 import type { RestoreState } from './state.ts';
 import type { Target } from './target.ts';
 
@@ -48,21 +50,30 @@ async function isSeenUnused(
   return events !== null && !events.items.some(isLaterStart);
 }
 
-/** The state of data that was loaded into claims with the members' own names. */
-async function loadedData(context: Context, target: Target, journal: Earlier): Promise<Remains['replacement']> {
+/** The claims, and any pod, that the data was loaded into. Null for each one that is gone. */
+async function dataHoldersOf(context: Context, target: Target): Promise<readonly (KubeObject | null)[]> {
   const { namespace, storage, commands } = target;
-  const { token, mode, phase } = journal.state;
-  const current = await currentOf(context, target);
-  if (current !== null && !isMarked(current, token)) return 'used';
-  if (mode === 'test') return 'invalid';
-  if (current !== null) return 'serving';
   const claims = [...namesOf(commands ? storage.newClaims : []), ...target.volumes.map(({ claim }) => claim)];
   const holders: (KubeObject | null)[] = await Promise.all(claims.map((name) => claimIn(context, namespace, name)));
   if (commands && storage.loadsInMember)
     holders.push(await context.client.get({ ...PODS, namespace }, loaderPodName(target)).catch(nullIfMissing));
-  const own = holders.filter((each) => isMarked(each, token) && !each?.metadata.deletionTimestamp);
-  if (phase === 'committed' || !(await isSeenUnused(context, target, journal, own[0] ?? journal.object))) return 'used';
-  return own.length === holders.length ? 'valid' : 'invalid';
+  return holders;
+}
+
+/** The state of data that was loaded into claims with the members' own names. */
+async function loadedData(context: Context, target: Target, journal: Earlier): Promise<Remains['replacement']> {
+  const { token, mode, phase } = journal.state;
+  const current = await currentOf(context, target);
+  const hasOtherWorkload = current !== null && !isMarked(current, token);
+  if (hasOtherWorkload) return 'used';
+  if (mode === 'test') return 'invalid';
+  if (current !== null) return 'serving';
+  const holders = await dataHoldersOf(context, target);
+  const intact = holders.filter((each) => isMarked(each, token) && !each?.metadata.deletionTimestamp);
+  if (phase === 'committed') return 'used';
+  const isUnused = await isSeenUnused(context, target, journal, intact[0] ?? journal.object);
+  if (!isUnused) return 'used';
+  return intact.length === holders.length ? 'valid' : 'invalid';
 }
 
 /** For a restore that swapped no volumes. @throws OperationError if it has to be finished or deleted first */
@@ -72,18 +83,31 @@ export async function abandonedLoad(
   journal: Earlier,
   id: string,
 ): Promise<Abandoned> {
-  const { namespace, set, test, inPlace } = target;
+  const { namespace, set, mode } = target;
   const { state } = journal;
   const replacement = await loadedData(context, target, journal);
   // No client uses a test's data, however far that test has come.
   const phase = state.mode === 'test' ? 'preparing' : state.phase;
-  const recovery = recoveryOf({ phase }, { isWanted: state.id === id && !test, replacement, isDisplaced: false });
+  // A test is never resumed, because it has to load the backup in order to judge it.
+  const isWanted = state.id === id && mode.servesClients;
+  const recovery = recoveryOf({ phase }, { isWanted, replacement, isDisplaced: false });
   const isInTheWay = replacement === 'serving' && recovery === 'leave';
-  if (isInTheWay && !inPlace)
+  if (isInTheWay && !mode.replacesWorkload)
     throw new OperationError(
       `${namespace}/${nameOf(set)} is an unfinished restore of ${state.path}. Finish it with: perdure restore ${shellQuote(state.path)} -n ${namespace} (and its --at, if any), or delete the ${set.kind}, its claims and ConfigMap ${nameOf(journal.object)}.`,
     );
   return { journal, recovery };
+}
+
+/** Recognizes the objects of an abandoned restore that this one removes before it begins. */
+export function leftOverOf({ set, mode }: Target, abandoned: Abandoned | undefined): IsLeftOver {
+  if (abandoned === undefined) return () => false;
+  const { state } = abandoned.journal;
+  const isOwn = (object: KubeObject): boolean => isMarked(object, state.token);
+  const isTestMember = (object: KubeObject): boolean => state.mode === 'test' && nameOf(object) === firstMember(set);
+  if (abandoned.recovery === 'discard') return (object) => isOwn(object) || isTestMember(object);
+  const isPod = (object: KubeObject): boolean => 'containers' in (object.spec ?? {});
+  return (object) => mode.replacesWorkload && isPod(object) && isOwn(object);
 }
 
 /**
@@ -96,15 +120,15 @@ export async function abandonedSwap(
   journal: Earlier | null,
   wanted: RestoreState,
 ): Promise<{ readonly end?: () => Promise<void> } | undefined> {
-  const { namespace, set, inPlace } = target;
+  const { namespace, set, mode } = target;
   const state = journal?.state ?? wanted;
   const listing = setsIn(context, namespace);
   const sets = (await (state.swap ? listing : listing.catch(unlessForbidden))) ?? [];
   checkNotMigrated(sets, set);
-  if (inPlace && journal === null) await checkNoSuccessor(context, namespace, set);
+  if (mode.replacesWorkload && journal === null) await checkNoSuccessor(context, namespace, set);
   const unfinished = unfinishedSwap(sets, nameOf(set));
   if (state.swap === undefined && unfinished === undefined) return undefined;
-  if (!inPlace)
+  if (!mode.replacesWorkload)
     throw new OperationError(
       `${namespace}/${nameOf(set)} is in the middle of a restore in place. Pass --in-place, or see: perdure volumes kept -n ${namespace}`,
     );

@@ -36,14 +36,15 @@ const secretsOf = ({ target }: Run): Sources => sourcesIn([...target.peers, ...t
 
 /** The logins of clients, for the accounts that the replaced database has not described. */
 async function loginsOfClients({ context, target, found }: Run): Promise<readonly ClientLogin[]> {
-  if (target.test || target.replacesNothing || target.oldSecrets || !target.commands?.logins?.write) return [];
+  const hasClients = target.mode.servesClients && !target.replacesNothing;
+  if (!hasClients || target.oldSecrets || !target.commands?.logins?.write) return [];
   const isDescribed = ({ user }: Login): boolean => found.logins?.accounts.some((each) => each.user === user) === true;
   return (await clientLogins(context, target)).filter((each) => !isDescribed(each));
 }
 
 /** The passwords that the pod template has in plain text, and that neither the backup nor the replaced database gave. */
 function changedLiterals({ target, stored, found }: DatabaseRun) {
-  if (!target.inPlace || found.logins !== undefined) return [];
+  if (!target.mode.replacesWorkload || found.logins !== undefined) return [];
   const saved = literalLoginsOf({ ...target, set: typed(stored.manifests.find(isWorkload)!) });
   return literalLoginsOf(target).filter((each) => !saved.some((one) => deepEqual(one, each)));
 }

@@ -10,7 +10,7 @@ import type { StoredBackup } from '../stored.ts';
 import { leaderChangeIn } from '../stored-log.ts';
 import { checkNoVolatileRows } from '../volatile-rows.ts';
 import { type Doubts, doubtsAbout } from './find.ts';
-import type { Request } from './plan.ts';
+import type { Request } from './request.ts';
 
 const LOG_FOLLOWS =
   'a backup that is named in full is restored as it was taken. For the later writes in its log, add --at with a time that "backup list" shows as recoverable';
@@ -28,7 +28,7 @@ export async function checkAskedFor(
   request: Request,
   pieces: readonly StoredBackup[],
 ): Promise<void> {
-  const { stored, options, isNamed, at, test, part } = request;
+  const { stored, options, isNamed, at, mode, part } = request;
   const { backup, address, store } = stored;
   const { testFailedAt, logTestFailedAt, holdsUntil } = backup.status;
   if (isPartner(backup)) return;
@@ -51,7 +51,7 @@ export async function checkAskedFor(
   if (change?.hasLostWrites === false) context.note(change.text);
   if (loss !== undefined) context.warn('next-step', loss);
   // A test gives no client its data, and is how a failed backup is cleared.
-  if (test) return reasons.forEach((each) => void context.note(each));
+  if (!mode.servesClients) return reasons.forEach((each) => void context.note(each));
   if (reasons.length > 0) refuseUnlessAccepted(context, 'other-data', reasons.join('; '));
   if (part === undefined) checkNoVolatileRows(context, backup, pieces.length > 0);
   if (isNamed && failure) context.warn('next-step', `${failure}. Check its data before clients connect`);

@@ -34,7 +34,9 @@ export function measuredIn({ pieces, at, journal }: DatabaseRun): Backup['status
 export function ofLog({ target }: DatabaseRun, outcome: Outcome): Outcome {
   if (outcome.result === 'passed' && target.commands.log?.isVerbatim === false)
     return { ...outcome, detail: `${outcome.detail}; definitions, accounts and sequences are not compared` };
-  return outcome.result === 'failed' && !target.test ? { ...outcome, result: 'unknown', incomplete: true } : outcome;
+  return outcome.result === 'failed' && target.mode.servesClients
+    ? { ...outcome, result: 'unknown', incomplete: true }
+    : outcome;
 }
 
 const passed = (detail: string): Outcome => ({ result: 'passed', detail });
@@ -62,8 +64,8 @@ async function check(
 
 /** A test's copy serves no client, so a doubt about it harms none. */
 function reportDoubt({ context, target }: DatabaseRun, doubt: string): void {
-  if (target.test) context.warn('next-step', doubt);
-  else context.harm('wrong-result', doubt);
+  if (target.mode.servesClients) context.harm('wrong-result', doubt);
+  else context.warn('next-step', doubt);
 }
 
 function throwIfFailed({ found }: DatabaseRun): void {
@@ -121,7 +123,7 @@ async function placement(
   // Update the list of data that was not restored. The log replay can add to it. For example, it may create an unlogged
   // table, whose rows are in neither the backup nor the log.
   if (journal.state.logPieces > 0) found.missing = missing;
-  if (target.test) reportUntestedRows(context, stored.backup, found.missing ?? []);
+  if (!target.mode.servesClients) reportUntestedRows(context, stored.backup, found.missing ?? []);
   else if (journal.state.logPieces > 0) reportLaterRows(context, stored.backup, survey);
   if (journal.state.logPieces === 0) reportDroppedRows(context, stored.backup, survey);
   const elsewhere = data.find(({ volume }) => !storage.writable.includes(volume ?? ''));
@@ -171,12 +173,13 @@ async function count(
 async function contents(run: DatabaseRun, member: Member): Promise<Outcome> {
   const { stored, target, journal } = run;
   const { read } = target.commands;
+  const { servesClients } = target.mode;
   const recorded = stored.backup.status.contents;
   const judged = (outcome: Outcome, found: number, expected: number): Outcome =>
-    !target.test && hasMatchedBefore(run) ? allowingDeletions(outcome, found, expected) : outcome;
+    servesClients && hasMatchedBefore(run) ? allowingDeletions(outcome, found, expected) : outcome;
   const compared = (promised: readonly Counted[], restored: readonly Counted[]): Outcome =>
     judged(
-      compareContents(recorded ?? {}, promised, restored, !target.test),
+      compareContents(recorded ?? {}, promised, restored, servesClients),
       sumOf(restored, 'count'),
       Math.max(sumOf(recorded?.objects ?? [], 'atLeast'), sumOf(promised, 'atLeast')),
     );
@@ -195,7 +198,7 @@ async function contents(run: DatabaseRun, member: Member): Promise<Outcome> {
 }
 
 async function checkLog(run: DatabaseRun, member: Member): Promise<void> {
-  const { commands, test } = run.target;
+  const { commands, mode } = run.target;
   const { contents: recorded, marker } = measuredIn(run) ?? {};
   if (recorded === undefined || marker !== undefined) return;
   await check(run, LOG_CONTENTS, 'contents', async () => {
@@ -203,7 +206,7 @@ async function checkLog(run: DatabaseRun, member: Member): Promise<void> {
       return ofLog(run, compareReadings(recorded.read, await member.run(commands.read)));
     const restored = await count(run, member, recorded);
     if (restored === undefined) return skipped('the profile cannot count');
-    return ofLog(run, compareContents(recorded, [], restored, !test));
+    return ofLog(run, compareContents(recorded, [], restored, mode.servesClients));
   });
 }
 
@@ -214,9 +217,12 @@ async function answer({ target }: DatabaseRun, member: Member, { query, database
 }
 
 async function checkContents(run: DatabaseRun, member: Member): Promise<void> {
-  const { context, target, journal, found, verify } = run;
-  await check(run, 'contents', 'contents', async () => (verify ? contents(run, member) : skipped('--no-verify')));
-  if (target.test) return;
+  await check(run, 'contents', 'contents', async () => (run.verify ? contents(run, member) : skipped('--no-verify')));
+}
+
+/** Clients may change the data from now on, so a resumed restore needs the result of `checkContents`. */
+async function recordContents(run: DatabaseRun): Promise<void> {
+  const { context, journal, found } = run;
   const { result } = found.checks.at(-1)!;
   if (result === 'passed') await journal.save({ hasMatched: true });
   if (result === 'failed')
@@ -230,9 +236,9 @@ async function checkContents(run: DatabaseRun, member: Member): Promise<void> {
 
 /** Reports the checks that left data unexamined, and protects the replaced volumes, which may be the better copy. */
 async function noteDoubts(run: DatabaseRun): Promise<void> {
-  const { context, target, found } = run;
+  const { context, found } = run;
   const doubts = found.checks.filter(({ incomplete }) => incomplete);
-  if (target.test || doubts.length === 0) return;
+  if (doubts.length === 0) return;
   for (const { detail } of doubts) context.harm('wrong-result', `the restored contents are not verified: ${detail}`);
   await protectReplaced(run);
 }
@@ -253,24 +259,48 @@ async function checkDurableWrite(run: DatabaseRun, member: Member): Promise<void
     reportDoubt(run, `it is not known whether the restored server can persist writes: ${detail}`);
 }
 
-export async function checkServer(run: DatabaseRun): Promise<void> {
-  const { target, found, verify, queries } = run;
-  const member = restoredMember(run);
+async function checkPlacement(run: DatabaseRun, member: Member): Promise<void> {
   await check(run, 'placement', 'placement', () => placement(run, member), failed);
   await check(run, 'position', 'placement', async () => position(run));
   throwIfFailed(run);
-  if (isPartner(run.stored.backup)) return;
-  await checkContents(run, member);
-  if (verify) await checkLog(run, member);
-  if (verify) await runVerifiers(run, 'server', member);
-  await noteDoubts(run);
+}
+
+async function checkIntegrity(run: DatabaseRun, member: Member): Promise<void> {
+  if (!run.verify) return;
+  await checkLog(run, member);
+  await runVerifiers(run, 'server', member);
+}
+
+async function checkRead(run: DatabaseRun, member: Member): Promise<void> {
+  const { target, found } = run;
   const { read } = target.commands;
-  if (target.test && found.bytesRead === undefined && read !== undefined)
-    await check(run, 'read', 'placement', async () => {
-      found.bytesRead = (await member.run(read)).bytes;
-      return passed(`the profile's read printed ${found.bytesRead} bytes`);
-    });
-  for (const query of queries) await check(run, 'query', 'contents', () => answer(run, member, query), failed);
+  if (found.bytesRead !== undefined || read === undefined) return;
+  await check(run, 'read', 'placement', async () => {
+    found.bytesRead = (await member.run(read)).bytes;
+    return passed(`the profile's read printed ${found.bytesRead} bytes`);
+  });
+}
+
+async function checkQueries(run: DatabaseRun, member: Member): Promise<void> {
+  for (const query of run.queries) await check(run, 'query', 'contents', () => answer(run, member, query), failed);
+}
+
+export type DataCheck = (run: DatabaseRun, member: Member) => Promise<void>;
+
+export const CHECKS_FOR_TEST: readonly DataCheck[] = [checkContents, checkIntegrity, checkRead, checkQueries];
+export const CHECKS_FOR_SERVICE: readonly DataCheck[] = [
+  checkContents,
+  recordContents,
+  checkIntegrity,
+  noteDoubts,
+  checkQueries,
+];
+
+export async function checkServer(run: DatabaseRun, dataChecks: readonly DataCheck[]): Promise<void> {
+  const member = restoredMember(run);
+  await checkPlacement(run, member);
+  if (isPartner(run.stored.backup)) return;
+  for (const checkData of dataChecks) await checkData(run, member);
   throwIfFailed(run);
   await checkDurableWrite(run, member);
   throwIfFailed(run);

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { verifiesWhileLoading, wayAround } from './checksums.ts';
+import { MODES, type Mode } from './mode.ts';
 
 it('advises the latest restore that does not need a corrupt file', () => {
   const at = (minute) => `2027-01-01T00:0${minute}:00Z`;
@@ -16,7 +17,6 @@ it('advises the latest restore that does not need a corrupt file', () => {
 
 it('reads a restic backup of a database once, unless it overwrites data', () => {
   const stored = { backup: { status: { databaseFiles: {} } } };
-  const isLate = (inPlace: boolean, swaps?: object) =>
-    verifiesWhileLoading({ stored, swaps, target: { inPlace, peers: [] } });
-  expect([isLate(false), isLate(true, {}), isLate(true)]).toEqual([true, true, false]);
+  const isLate = (mode: Mode) => verifiesWhileLoading({ stored, target: { mode, peers: [] } });
+  expect([MODES.create, MODES.swap, MODES.overwrite].map(isLate)).toEqual([true, true, false]);
 });

@@ -28,8 +28,9 @@ function filesOf({ stored, pieces, target }: Planned): readonly Input[] {
  * overwritten by then, in this workload or in another of its application.
  */
 export function verifiesWhileLoading(planned: Planned): boolean {
-  const { context, target, swaps, stored } = planned;
-  const mayOverwrite = target.inPlace && (!swaps || target.peers.length > 0);
+  const { context, target, stored } = planned;
+  const { reusesVolumes, replacesWorkload } = target.mode;
+  const mayOverwrite = reusesVolumes || (replacesWorkload && target.peers.length > 0);
   // restic checks a database's files as it restores them, so the rest of that backup gains nothing from an earlier check.
   const hasSnapshot = stored.backup.status.databaseFiles !== undefined;
   return !mayOverwrite && (hasSnapshot || mayLoadDirectly(context, filesOf(planned)));
@@ -37,7 +38,7 @@ export function verifiesWhileLoading(planned: Planned): boolean {
 
 /** Verifies the files that have not been verified yet, so that a damaged backup never becomes a database. */
 export async function checkChecksums(run: Run): Promise<void> {
-  const { context, stored, pieces, target, found, swaps } = run;
+  const { context, stored, pieces, target, found } = run;
   const { backup, store, address } = stored;
   const files = filesOf(run);
   async function* unverified(): AsyncGenerator<Buffer> {
@@ -53,7 +54,7 @@ export async function checkChecksums(run: Run): Promise<void> {
       throw new OperationError(`${address} is incomplete: snapshot ${snapshot} is missing`);
     // restic checks a snapshot while restoring it. That is too late for a restore that overwrites the existing data, so
     // such a restore verifies the snapshot up front.
-    if (target.inPlace && !swaps)
+    if (target.mode.reusesVolumes)
       await store.repository?.verify(snapshot).catch(failedTo(context, `${address} is corrupt`));
   }
   const restored = [backup.status.databaseFiles, ...target.volumes.map(({ saved }) => saved.restic)].filter(Boolean);

@@ -4,6 +4,7 @@ import type { StatefulSet } from '../../base/observed.ts';
 import { listed } from '../../base/text.ts';
 import { isDeployment } from '../../workload/workload.ts';
 import type { Backup, SavedVolume } from '../format.ts';
+import type { Mode } from './mode.ts';
 import { type Sizes, sizeFor } from './reshape.ts';
 
 /** A saved volume, and the claim that it goes to. */
@@ -20,8 +21,7 @@ export interface ChosenVolumes {
 
 interface Wanted {
   readonly member?: string | undefined;
-  readonly test: boolean;
-  readonly inPlace: boolean;
+  readonly mode: Mode;
   readonly sizes: Sizes;
 }
 
@@ -67,15 +67,20 @@ export function chooseVolumes(
   whole: StatefulSet,
   backup: Backup,
   names: ReadonlyMap<string, string>,
-  { member, test, inPlace, sizes }: Wanted,
+  { member, mode, sizes }: Wanted,
 ): ChosenVolumes {
   let volumes = backup.status.volumes ?? [];
-  let set = test && backup.spec.method !== undefined ? tested(whole, volumes) : whole;
+  const { servesClients, replacesWorkload } = mode;
+  let set = !servesClients && backup.spec.method !== undefined ? tested(whole, volumes) : whole;
   if (member !== undefined && backup.status.files !== undefined)
     throw new OperationError('the backup of a cluster is restored to all of its members. Omit --member');
   if (member !== undefined && backup.spec.method === undefined) {
     const start = whole.spec.ordinals?.start ?? 0;
-    if (inPlace || isDeployment(whole) || ![`${start}`, `${backup.spec.statefulSet}-${start}`].includes(member))
+    if (
+      replacesWorkload ||
+      isDeployment(whole) ||
+      ![`${start}`, `${backup.spec.statefulSet}-${start}`].includes(member)
+    )
       throw new OperationError(
         `a database's own backup has the data of its leader, and is restored as member ${backup.spec.statefulSet}-${start}. Use that with --member, and not in place`,
       );
@@ -84,8 +89,8 @@ export function chooseVolumes(
   } else if (member !== undefined) {
     const wanted = ordinalIn(backup, member);
     // In an in-place restore, the claims that all members share stay as they are.
-    volumes = volumes.filter(({ ordinal }) => ordinal === wanted || (ordinal === undefined && !inPlace));
-    if (!inPlace) set = withMembers(whole, 1, wanted);
+    volumes = volumes.filter(({ ordinal }) => ordinal === wanted || (ordinal === undefined && !replacesWorkload));
+    if (!replacesWorkload) set = withMembers(whole, 1, wanted);
   }
   for (const { claim, volume, archive } of volumes) {
     const size = sizeFor(sizes, volume);

@@ -31,27 +31,27 @@ async function feed(
 }
 
 const commonOf = async (run: Run, members: readonly string[]) => ({
-  members: run.cluster?.flatMap((set) => loadedMembers(set, run.target.commands, run.target.test)) ?? members,
+  members: run.cluster?.flatMap((set) => loadedMembers({ ...run.target, set })) ?? members,
   index: await indexOf(run),
-  isTest: run.target.test,
+  isTest: run.target.mode.purpose === 'test',
   token: run.journal.state.token,
 });
 
 /** @throws OperationError if the driver cannot restore the backup into this set */
 export async function checkFit(run: Run): Promise<void> {
   const { context, target, cluster = [] } = run;
-  const { commands, set, profile, test } = target;
+  const { commands, set, profile, mode } = target;
   const restored = cluster.map(nameOf);
   // Refuse if the cluster has StatefulSets that are not being restored. Their members would join the restored members,
   // and might then delete their own data as obsolete.
-  const others = (test ? [] : await readPartners(context, set, profile)).filter(
+  const others = (mode.servesClients ? await readPartners(context, set, profile) : []).filter(
     (each) => hasMembers(each) && !restored.includes(nameOf(each)),
   );
   if (others.length > 0)
     throw new OperationError(
       `the cluster also has ${listed(others.map(referenceTo))}, which the backup lacks. Nothing was changed. Restore it into another namespace with -n`,
     );
-  const { index, members } = await commonOf(run, loadedMembers(set, commands, test));
+  const { index, members } = await commonOf(run, loadedMembers(target));
   const why = commands?.whyUnfit?.(index, set, members);
   if (why) throw new OperationError(why);
 }
@@ -80,7 +80,7 @@ export async function restoreAccess(run: DatabaseRun): Promise<RestoreAccess<unk
     (await context.client.get({ ...resourceOf(saved), namespace }, nameOf(saved))) as unknown as StatefulSet;
   const partners = await Promise.all((run.cluster ?? []).slice(1).map(live));
   const access = clusterAccess(context, await live(target.set), profile, partners);
-  const members = isDeployment(target.set) ? [found.member!] : loadedMembers(target.set, target.commands, target.test);
+  const members = isDeployment(target.set) ? [found.member!] : loadedMembers(target);
   return {
     ...access,
     ...(await commonOf(run, members)),

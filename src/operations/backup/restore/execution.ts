@@ -17,6 +17,7 @@ import type { StoredBackup } from '../stored.ts';
 import { CheckFailed } from './check-failed.ts';
 import { LOG_CONTENTS } from './checks.ts';
 import { explainKill } from './killed.ts';
+import { MODES } from './mode.ts';
 import { checkStillStopped } from './overwrite.ts';
 import { journalKey, type Plan } from './plan.ts';
 import { continueHistory, warnOfUnsaved } from './record.ts';
@@ -74,7 +75,7 @@ export class Execution {
     this.#plan = plan;
     // The database serves while its new volumes are loaded, so a loader may wait for anything but its disk.
     const limitOf = (awaitsDisk: boolean): number => (awaitsDisk ? Math.max(STALL_MS, run.patienceMs) : Infinity);
-    const context = run.swaps ? watchingHelpers(run.context, limitOf) : run.context;
+    const context = run.target.mode === MODES.swap ? watchingHelpers(run.context, limitOf) : run.context;
     this.#run = { ...run, context: journal.fence(context), journal };
     this.#steps = [...loading, ...starting];
   }
@@ -86,14 +87,15 @@ export class Execution {
   async #begin(): Promise<void> {
     const { state, abandoned } = this.#plan;
     const { context, target, journal, ownsNamespace } = this.#run;
+    const { replacesWorkload } = target.mode;
     if (abandoned !== undefined)
-      await (target.inPlace ? journal.lock(abandoned.journal) : journal.acquire(abandoned.journal));
+      await (replacesWorkload ? journal.lock(abandoned.journal) : journal.acquire(abandoned.journal));
     this.#hasBegun = true;
     this.#sweep = ownsNamespace ? await watchAbandonedTests(context, target) : undefined;
     if (abandoned?.recovery === 'discard') {
       this.#announce(UNDO);
       await rollBack(context, target, journal.state);
-    } else if (abandoned?.recovery === 'leave' && target.inPlace) {
+    } else if (abandoned?.recovery === 'leave' && replacesWorkload) {
       // Its helper pods hold no data, but would keep the claims in use.
       const { created, token } = journal.state;
       for (const each of created) if (each.target.resource === 'pods') await deleteIfMarked(context, each, token);
@@ -122,13 +124,14 @@ export class Execution {
         throw error;
       });
       if (step === this.#plan.loading.at(-1)) await journal.save({ phase: 'prepared', checks: [...found.checks] });
-      if (this.#steps.length === 0 && this.#run.swaps?.savesCopy === false) warnOfUnsaved(this.#run);
+      const keepsOnlyCopy = this.#run.target.mode === MODES.swap && !this.#run.savesKeptVolumes;
+      if (this.#steps.length === 0 && keepsOnlyCopy) warnOfUnsaved(this.#run);
     }
   }
 
   /** Call it after the last step of every workload. @throws OperationError if another run has taken over */
   async recordLineage(): Promise<void> {
-    await continueHistory(this.#run, this.#plan.state.startedAt);
+    if (this.#run.target.mode.servesClients) await continueHistory(this.#run, this.#plan.state.startedAt);
     // The last writes only warn if they fail, also if the cause is the lost lock.
     this.#run.journal.lost.signal.throwIfAborted();
   }
@@ -136,7 +139,7 @@ export class Execution {
   /** Whether clients may have written to the restored workload. If so, a failed restore does not delete it. */
   async #mayHaveClients(): Promise<boolean> {
     const { context, target, journal } = this.#run;
-    if (target.test) return false;
+    if (!target.mode.servesClients) return false;
     if (journal.state.phase !== 'prepared') return journal.state.phase === 'committed';
     const sets = { ...resourceOf(target.set), namespace: target.namespace };
     const found = context.client.get(sets, target.set.metadata.name ?? '').catch(nullIfMissing);
@@ -149,11 +152,12 @@ export class Execution {
   async #cleanUp(): Promise<void> {
     const { target, journal, ownsNamespace } = this.#run;
     const context = uncancellable(this.#run.context);
+    const { replacesWorkload } = target.mode;
     if (journal.state.created.length > 0) this.#announce(CLEAN_UP);
     // If an in-place restore fails, delete only its pods. Keep the Services and configuration for the next attempt.
-    const created = journal.state.created.filter(({ target: where }) => !target.inPlace || where.resource === 'pods');
+    const created = journal.state.created.filter(({ target: where }) => !replacesWorkload || where.resource === 'pods');
     await rollBack(context, target, { ...journal.state, created });
-    if (target.inPlace && journal.isHeld && this.safetyCopy === undefined)
+    if (replacesWorkload && journal.isHeld && this.safetyCopy === undefined)
       await returnReplicaSets(context, target.namespace, target.set.metadata.name ?? '').catch(({ message }: Error) =>
         context.warn(
           'unfinished',
@@ -199,7 +203,7 @@ export class Execution {
     const { namespace, set, commands } = target;
     if (!this.#hasBegun) return undefined;
     if (journal.lost.signal.aborted) return void (await journal.release(true));
-    if (this.#run.swaps) return this.#abortSwap();
+    if (target.mode === MODES.swap) return this.#abortSwap();
     const canUndo =
       undoes === undefined &&
       journal.state.replaced !== undefined &&
@@ -220,7 +224,8 @@ export class Execution {
     await journal.release(true);
     // Do not undo the restore once its last step has begun, because the restored data has then passed its checks.
     if (canUndo && !context.signal.aborted && !this.#begun.has('finish')) return 'used';
-    if (target.inPlace) await warnOfStoppedReplicas(uncancellable(context), namespace, set.metadata.name ?? '');
+    if (target.mode.replacesWorkload)
+      await warnOfStoppedReplicas(uncancellable(context), namespace, set.metadata.name ?? '');
     context.warn(
       'unfinished',
       `${namespace}/${set.metadata.name} is ${commands === undefined || commands.assembly || this.#begun.has('finish') ? 'not deleted' : 'left with one member'}, since clients may have written to it. The same command resumes the restore; --no-verify skips the checks of its contents.`,
@@ -238,11 +243,10 @@ export class Execution {
   async finish(): Promise<RestoreResult> {
     const { context, target, journal } = this.#run;
     const result = resultOf(this.#run);
-    if (target.test) await this.#cleanUp();
-    else {
+    if (target.mode.servesClients) {
       await journal.release(false);
       for (const note of journal.state.recovered?.notes ?? []) context.warn('next-step', note);
-    }
+    } else await this.#cleanUp();
     return result;
   }
 

@@ -30,7 +30,7 @@ import { type Backup, sourceBytesOf } from '../format.ts';
 import { secretHashesIn, withSecretHashes } from '../secret-outlines.ts';
 import { hasOldPasswordInCommand, withPresentCredentials } from './access/literals.ts';
 import { hasOtherRules } from './access/rules.ts';
-import { checkAccepted } from './place.ts';
+import { checkAccepted, type IsLeftOver } from './place.ts';
 import type { Target } from './target.ts';
 
 export const workloadsOf = ({ set, namespace }: Target) => ({ ...resourceOf(set), namespace });
@@ -137,7 +137,8 @@ const differingKeys = (a: object = {}, b: object = {}): readonly string[] =>
 
 /** The fields in which two pod specs differ, such as `db.resources`. Images are reported separately. */
 function templateDifferences(...sets: readonly [StatefulSet, StatefulSet]): readonly string[] {
-  const [a, b] = [sets[0].spec.template.spec, sets[1].spec.template.spec];
+  const a = sets[0].spec.template.spec;
+  const b = sets[1].spec.template.spec;
   const ofContainers = [...new Set([...a.containers, ...b.containers].map(({ name }) => name))].flatMap((name) => {
     const [one, other] = [a, b].map(({ containers }) => containers.find((each) => each.name === name));
     if (one === undefined || other === undefined) return `container ${name}`;
@@ -145,8 +146,6 @@ function templateDifferences(...sets: readonly [StatefulSet, StatefulSet]): read
   });
   return [...ofContainers, ...differingKeys(a, b).filter((key) => key !== 'containers')];
 }
-
-type IsLeftOver = (object: KubeObject) => boolean;
 
 async function checkOverwritable(
   context: Context,
@@ -193,7 +192,6 @@ export async function checkInPlace(
   context: Context,
   target: Target,
   backup: Backup,
-  swaps: boolean,
   isLeftOver: IsLeftOver,
 ): Promise<void> {
   if (backup.spec.method === undefined && backup.status.inventory?.locations === undefined)
@@ -221,7 +219,7 @@ export async function checkInPlace(
       "the backup's pod template has other settings for authentication, TLS or listening than the present one, and would bring them back. Edit them in the backup's manifests.yaml, or apply yours again at once",
     );
   if (current !== null) await checkCanStop(context, current);
-  await (swaps ? checkSwappable : checkOverwritable)(
+  await (target.mode.reusesVolumes ? checkOverwritable : checkSwappable)(
     context,
     target.namespace,
     current,

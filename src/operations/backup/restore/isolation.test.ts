@@ -104,7 +104,7 @@ it.each([
       from: 'a',
       to: 'b',
       profile: profile(name),
-      test,
+      isPrivate: test,
       quiet: test ? QUIET.get(name) : undefined,
     }).objects[0].data.text;
   expect([restored(true), restored(false)]).toEqual([expected, text]);
@@ -120,7 +120,7 @@ it.each([
     from: 'a',
     to: 'b',
     profile: profile('redis'),
-    test: true,
+    isPrivate: true,
     quiet: QUIET.get('redis'),
   }).objects;
   expect(spec.template.spec.containers[0].args).toEqual(['--replicaof', 'no', 'one', '--dir', '/data']);

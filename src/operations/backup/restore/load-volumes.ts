@@ -12,7 +12,7 @@ import { snapshotsOf } from '../description.ts';
 import { mayLoadDirectly } from '../direct/load.ts';
 import { archiveCommand, isEmpty, loadSnapshot } from '../volumes/commands.ts';
 import { CheckFailed } from './check-failed.ts';
-import { checkSqlite, type Loaded } from './check-sqlite.ts';
+import type { checkSqlite, Loaded } from './check-sqlite.ts';
 import type { PlacedVolume } from './choose-volumes.ts';
 import { sendFiles } from './input.ts';
 import { loaderPodName } from './loader.ts';
@@ -22,10 +22,10 @@ import { memberClaims } from './storage.ts';
 /** Creates a claim, unless this restore has already created it. An in-place restore reuses an existing claim. */
 export async function provideClaim(run: Run, claim: KubeObject): Promise<void> {
   const { context, target, journal } = run;
-  const { namespace, inPlace } = target;
+  const { namespace, mode } = target;
   if (run.staging?.claims.some(({ metadata }) => metadata.name === claim.metadata.name)) return;
   const found = await claimIn(context, namespace, claim.metadata.name);
-  if (found !== null && (inPlace || isMarked(found, journal.state.token))) return;
+  if (found !== null && (mode.replacesWorkload || isMarked(found, journal.state.token))) return;
   await create(run, { ...PERSISTENT_VOLUME_CLAIMS, namespace }, claim);
 }
 
@@ -81,9 +81,9 @@ async function load(
  * place.
  */
 async function volumesToLoad({ context, target }: Run): Promise<readonly PlacedVolume[]> {
-  const { namespace, volumes, storage, inPlace } = target;
+  const { namespace, volumes, storage, mode } = target;
   const isKept = async ({ claim }: PlacedVolume): Promise<boolean> =>
-    !inPlace &&
+    !mode.replacesWorkload &&
     storage.otherClaims.some(({ metadata }) => metadata.name === claim) &&
     (await claimIn(context, namespace, claim)) !== null;
   const kept = await Promise.all(volumes.map(isKept));
@@ -95,7 +95,7 @@ async function volumesToLoad({ context, target }: Run): Promise<readonly PlacedV
  * provisioned where its mover runs, so the movers must be spread across nodes like the members. Each mover keeps
  * running until all have finished, so that the scheduler takes it into account when placing the others.
  */
-export async function loadVolumes(run: Run): Promise<void> {
+export async function loadVolumes(run: Run, checkLoaded?: typeof checkSqlite): Promise<void> {
   const { context, target, verify, found } = run;
   const { set, storage } = target;
   const volumes = await volumesToLoad(run);
@@ -105,7 +105,8 @@ export async function loadVolumes(run: Run): Promise<void> {
   const namedClaims = [...storage.newClaims, ...storage.otherClaims].filter(({ metadata }) =>
     named.some(({ claim }) => claim === metadata.name),
   );
-  const [start, replicas] = [set.spec.ordinals?.start ?? 0, set.spec.replicas ?? 1];
+  const start = set.spec.ordinals?.start ?? 0;
+  const replicas = set.spec.replicas ?? 1;
   await withMovers(run, async (movers) => {
     const loaded: Loaded[] = [];
     if (!(await movers.admit()))
@@ -132,7 +133,7 @@ export async function loadVolumes(run: Run): Promise<void> {
         isDirect: volumes.some(
           ({ saved: { archive: file } }) => file && mayLoadDirectly(context, [{ of: run.stored, file }]),
         ),
-        placesMember: placesMember && (!target.inPlace || run.staging !== undefined),
+        placesMember: placesMember && !target.mode.reusesVolumes,
       });
       for (const each of volumes.filter(({ claim }) => mounts.some((mount) => mount.claim === claim)))
         await load(run, mover, each).catch((error: unknown) =>
@@ -142,7 +143,7 @@ export async function loadVolumes(run: Run): Promise<void> {
         );
       loaded.push({ mover, mounts });
     }
-    if (target.test && verify) await checkSqlite(run, movers, loaded);
+    await checkLoaded?.(run, movers, loaded);
   });
   const entries = volumes.reduce((sum, { saved }) => sum + saved.entries, 0);
   const detail = `${counted(entries, 'file')} and directories on ${counted(volumes.length, 'claim')} match the backup`;
@@ -168,7 +169,7 @@ export async function loadDatabaseFiles(run: DatabaseRun): Promise<void> {
   await withMovers(run, async (movers) => {
     const mover = await movers.start({ mounts, readOnly: false, node: loader.spec.nodeName });
     context.report({ kind: 'waiting', reason: 'restic is restoring the files' });
-    await loadSnapshot(mover, snapshot, volumes, verify && target.test).catch(
+    await loadSnapshot(mover, snapshot, volumes, verify && !target.mode.servesClients).catch(
       failedTo(context, "the database's files could not be loaded"),
     );
   });

@@ -51,8 +51,7 @@ export const locationsOf = ({ stored, archivedTerm }: DatabaseRun) => ({
 const hostOf = ({ set, namespace }: Target): string =>
   set.spec.serviceName ? `${firstMember(set)}.${set.spec.serviceName}.${namespace}.svc` : '';
 
-export const membersOf = ({ target }: Pick<DatabaseRun, 'target'>): readonly string[] =>
-  loadedMembers(target.set, target.commands, target.test);
+export const membersOf = ({ target }: Pick<DatabaseRun, 'target'>): readonly string[] => loadedMembers(target);
 
 async function provideNamed(run: Run, claim: KubeObject): Promise<void> {
   const { name = '' } = claim.metadata;
@@ -71,7 +70,7 @@ export async function provideOtherClaims(run: Run): Promise<void> {
     const { name } = claim.metadata;
     const found = await claimIn(context, target.namespace, name);
     if (found === null) await provideNamed(run, claim);
-    else if (!target.inPlace && target.peers.length === 0 && !isMarked(found, journal.state.token))
+    else if (!target.mode.replacesWorkload && target.peers.length === 0 && !isMarked(found, journal.state.token))
       context.note(`claim ${name} exists, and is used as it is`);
   }
 }
@@ -92,7 +91,7 @@ const jointSets = ({ cluster = [] }: Run): Run['cluster'] => (arePlacedJointly(c
 function placesMembers(run: DatabaseRun): boolean {
   const { target, staging } = run;
   if (membersOf(run).length < 2) return false;
-  if (staging === undefined) return !target.inPlace;
+  if (staging === undefined) return !target.mode.reusesVolumes;
   return staging.claims.some(({ metadata }) => !staging.surroundings.sites.get(metadata.name ?? '')?.isMembersOwn);
 }
 
@@ -103,7 +102,8 @@ const deleteLoaderPod = (run: DatabaseRun): Promise<void> =>
 async function runLoaderPod(run: DatabaseRun, lendsShell: boolean): Promise<void> {
   const { context, target, patienceMs } = run;
   const { namespace } = target;
-  const [pods, name] = [{ ...PODS, namespace }, loaderPodName(target)];
+  const pods = { ...PODS, namespace };
+  const name = loaderPodName(target);
   const pod = loaderPod(target, jointSets(run) ?? (placesMembers(run) ? [target.set] : undefined), lendsShell);
   await create(run, pods, await admittedLoader(run, pod, patienceMs), { patienceMs });
   let state: ReturnType<typeof loaderState>;
@@ -129,7 +129,7 @@ export async function startLoader(run: DatabaseRun, loaded = membersOf(run)): Pr
   for (const claim of target.storage.newClaims) await provideNamed(run, claim);
   await provideOtherClaims(run);
   await runLoaderPod(run, false);
-  if (target.test) await checkBoundVolumes(context, target);
+  if (!target.mode.servesClients) await checkBoundVolumes(context, target);
   const without = async (work: () => Promise<void>): Promise<void> => {
     await deleteLoaderPod(run);
     await work();
@@ -188,7 +188,8 @@ export const updatePassword = (run: DatabaseRun): Promise<void> => adoptPassword
 
 export function applyLog(run: DatabaseRun, marker?: string): Promise<Replayed | undefined> {
   const { context, target, stored, pieces, at } = run;
-  const [loader, locations] = [loaderOf(run), locationsOf(run)];
+  const loader = loaderOf(run);
+  const locations = locationsOf(run);
   return target.commands.log!.apply({
     signal: context.signal,
     report: context.report,

@@ -19,8 +19,8 @@ for path; do
   [ -w "\${path:-/}" ] || { printf 'unwritable\\t%s:%s\\t%s\\n' "$(id -u)" "$(id -g)" "$path"; break; }
 done`;
 const GIVE = 'owner=$2; shift 2; mkdir -p "$@" && chown "$owner" "$@"';
-const fixFor = ({ inPlace }: Run['target']): string =>
-  `Add securityContext.fsGroup to the pod template in the backup's manifests.yaml${inPlace ? ', or pass --overwrite to use the present volumes' : ''}`;
+const fixFor = ({ mode }: Run['target']): string =>
+  `Add securityContext.fsGroup to the pod template in the backup's manifests.yaml${mode.replacesWorkload ? ', or pass --overwrite to use the present volumes' : ''}`;
 
 async function findUnwritable({ context, target }: DatabaseRun, loader: Member) {
   const { dataPaths } = target.storage;
@@ -69,9 +69,9 @@ interface Loader extends Member {
  * @throws OperationError if that is not possible
  */
 export async function ownVolumes(run: DatabaseRun, loader: Loader, loaded: readonly string[]): Promise<void> {
-  const { context, target, staging } = run;
+  const { context, target } = run;
   // The volumes of an overwriting restore are the user's.
-  const found = target.inPlace && staging === undefined ? undefined : await findUnwritable(run, loader);
+  const found = target.mode.reusesVolumes ? undefined : await findUnwritable(run, loader);
   if (found === undefined) return;
   const { owner, path } = found;
   const refusal = (why: string): OperationError =>
@@ -87,7 +87,7 @@ export async function ownVolumes(run: DatabaseRun, loader: Loader, loaded: reado
     }),
   );
   if ((await findUnwritable(run, loader)) !== undefined) throw refusal('a change of its owner did not help');
-  if (!target.test)
+  if (target.mode.servesClients)
     context.warn(
       'next-step',
       `the new volumes were given to user ${owner}. Those of further members will not be, unless you set securityContext.fsGroup in the pod template`,

@@ -10,7 +10,8 @@ import { isReleaseRecord } from '../application/objects.ts';
 import { isMetadataStore, splitSets } from '../joint.ts';
 import { openBackup, type StoredBackup } from '../stored.ts';
 import { checkAskedFor } from './asked-for.ts';
-import type { Request } from './plan.ts';
+import { MODES } from './mode.ts';
+import type { Request } from './request.ts';
 
 const keyOf = ({ kind, metadata }: KubeObject): string => `${kind}/${metadata.name}`;
 
@@ -40,10 +41,10 @@ function distribute(parts: readonly (readonly KubeObject[])[], others: readonly 
 
 /** Returns one restore request for each StatefulSet of a cluster. @throws OperationError */
 function setsOf(request: Request): readonly Request[] {
-  const { stored, options, part } = request;
+  const { stored, options, mode, part } = request;
   const sets = splitSets(stored);
   if (sets.length === 1) return [request];
-  if ((options.name ?? options.member) !== undefined || options.inPlace)
+  if ((options.name ?? options.member) !== undefined || mode.replacesWorkload)
     throw new OperationError(
       `--name, --member and --in-place apply to one StatefulSet, and this backup has ${listed(
         sets.map(({ backup }) => backup.spec.statefulSet),
@@ -70,16 +71,16 @@ export const partsOf = async (context: Context, request: Request): Promise<reado
   (await applicationParts(context, request)).flatMap(setsOf);
 
 async function applicationParts(context: Context, request: Request): Promise<readonly Request[]> {
-  const { stored, options, namespace, test } = request;
+  const { stored, options, namespace, mode } = request;
   const { metadata, status } = stored.backup;
   if (status.parts === undefined) return [request];
-  const { name, member, sizes, queries = [], inPlace } = options;
-  if ((name ?? member ?? sizes) !== undefined || queries.length > 0 || inPlace)
+  const { name, member, sizes, queries = [] } = options;
+  if ((name ?? member ?? sizes) !== undefined || queries.length > 0 || mode.replacesWorkload)
     throw new OperationError(
       `--name, --member, --size, --query and --in-place apply to one workload. Name a part of the application, such as ${stored.store.address(status.parts[0]!.name)}`,
     );
   await checkAskedFor(context, request, []);
-  if (stored.isEdited && test)
+  if (stored.isEdited && mode === MODES.test)
     throw new OperationError(`${stored.address}/manifests.yaml was edited or damaged after the backup`);
   const parts: StoredBackup[] = [];
   for (const { name: part, sha256 } of status.parts) {
@@ -87,11 +88,11 @@ async function applicationParts(context: Context, request: Request): Promise<rea
     if (parts.at(-1)!.backup.status.sha256 !== sha256)
       throw new OperationError(`${parts.at(-1)!.address} is not the part that was saved`);
   }
-  const isCopy = test || (namespace !== metadata.namespace && !options.sourceIsGone);
+  const isCopy = !mode.servesClients || (namespace !== metadata.namespace && !options.sourceIsGone);
   const left = stored.manifests.filter((object) =>
     isCopy ? belongsToSource(object) : isReleaseRecord(object) && namespace !== metadata.namespace,
   );
-  if (left.length > 0 && !test)
+  if (left.length > 0 && mode.servesClients)
     context.note(
       `these stay with the source, because a copy would take its traffic or repeat its jobs: ${listed(left.map(keyOf), 8)}`,
     );

@@ -21,8 +21,11 @@ import { kindOf, sourceOf, templateNames, volumesOf } from '../../workload/volum
 import { firstMember, resourceOf } from '../../workload/workload.ts';
 import { checkNoClientsTaken, checkNoneReplaced, FIELD_MANAGER, keepPrevious } from './existing.ts';
 import { loaderPodName } from './loader.ts';
+import { MODES } from './mode.ts';
 import type { Run } from './run.ts';
 import { type Target, TEST_LABEL } from './target.ts';
+
+export type IsLeftOver = (object: KubeObject) => boolean;
 
 /** The label on a namespace that a restore test creates. Its value is the name of the tested StatefulSet. */
 export const TEST_OF_LABEL = 'perdure.dev/restore-test-of';
@@ -47,9 +50,9 @@ const placed = ({ objects, namespace }: Target): readonly Placed[] =>
  * Whether an existing object is kept instead of being overwritten. A test's NetworkPolicies are always written, because
  * the test must not start without them.
  */
-function isLeftAlone({ test, replacedSecrets }: Target, { target, object: { kind = '', metadata } }: Placed): boolean {
+function isLeftAlone({ mode, replacedSecrets }: Target, { target, object: { kind = '', metadata } }: Placed): boolean {
   if (kind === 'Secret') return !replacedSecrets.includes(metadata.name ?? '');
-  return target.namespace === undefined || (SHARED.includes(kind) && !(test && kind === 'NetworkPolicy'));
+  return target.namespace === undefined || (SHARED.includes(kind) && !(mode.ownsObjects && kind === 'NetworkPolicy'));
 }
 
 /** Adds the keys that an existing Secret lacks. Its values stay. */
@@ -64,15 +67,11 @@ async function completeSecret({ client }: Context, { target, object }: Placed, l
  * - a workload of the same name
  * - a claim that would be mistaken for restored data
  * - a pod that would be mistaken for a member
- * - for a copy, an object that it would replace, or a Service whose clients it would take
  *
  * Objects that match `isLeftOver` are ignored. They belong to an abandoned restore, and will be removed first.
+ * @returns the other claims and pods of the namespace
  */
-export async function checkPlace(
-  context: Context,
-  target: Target,
-  isLeftOver: (object: KubeObject) => boolean = () => false,
-): Promise<void> {
+export async function checkVacant(context: Context, target: Target, isLeftOver: IsLeftOver) {
   const { client } = context;
   const { namespace, set, storage } = target;
   const all = async (resource: ResourceId): Promise<readonly KubeObject[]> =>
@@ -104,8 +103,22 @@ export async function checkPlace(
     throw new OperationError(
       `${namespace} already has ${taken.join(', ')}, and a restore never overwrites. Nothing was changed. Choose another namespace with -n${otherWays}.`,
     );
+  return { claimNames, pods };
+}
+
+/**
+ * Like `checkVacant`, for a namespace whose objects are the user's. It also refuses a claim that would keep its files,
+ * and for a copy an object that it would replace, or a Service whose clients it would take.
+ */
+export async function checkPlace(
+  context: Context,
+  target: Target,
+  isLeftOver: IsLeftOver = () => false,
+): Promise<void> {
+  const { namespace } = target;
+  const { claimNames, pods } = await checkVacant(context, target, isLeftOver);
   const staying = claimNames.filter((name) => target.volumes.some(({ claim }) => claim === name));
-  if (staying.length > 0 && target.peers.length === 0 && !target.test)
+  if (staying.length > 0 && target.peers.length === 0)
     refuseUnlessAccepted(
       context,
       'other-data',
@@ -171,9 +184,10 @@ export async function checkAccepted(context: Context, target: Target): Promise<v
 export async function prepare(run: Run, scope: 'all' | 'missing' = 'all'): Promise<void> {
   const { context, target, journal } = run;
   const { client, note, warn } = context;
-  const { namespace, changed, test, set } = target;
+  const { namespace, changed, set } = target;
+  const { ownsObjects, servesClients } = target.mode;
   if ((await client.get(NAMESPACES, namespace).catch(nullIfMissing)) === null) {
-    const labels = test ? { [TEST_LABEL]: 'true', [TEST_OF_LABEL]: set.metadata.name } : {};
+    const labels = ownsObjects ? { [TEST_LABEL]: 'true', [TEST_OF_LABEL]: set.metadata.name } : {};
     await client.create(NAMESPACES, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace, labels } });
   }
   await journal.acquire();
@@ -196,12 +210,13 @@ export async function prepare(run: Run, scope: 'all' | 'missing' = 'all'): Promi
         await completeSecret(context, { target: where, object }, live);
       if (exists && (isShared || target.replacesNothing)) continue;
       if (scope === 'missing' && (exists || affectsPods(target, object))) continue;
+      const isUsers = exists && !ownsObjects;
       // A swap keeps the previous objects with the old volumes. An undo replaces only what the failed restore wrote.
-      if (exists && !test && !run.swaps && run.undoes === undefined)
+      if (isUsers && target.mode !== MODES.swap && run.undoes === undefined)
         await keepPrevious(context, target, journal.state.token, { target: where, object }, live);
       // `marked` annotates an object as created by this restore, and a rollback deletes only such objects. Outside a
       // test, an existing object is left unmarked so that it survives a rollback.
-      const applied = exists && !test ? object : marked(run, object);
+      const applied = isUsers ? object : marked(run, object);
       await client.patch(where, name, 'apply', applied, undefined, { fieldManager: FIELD_MANAGER, force: true });
     } catch (error) {
       const text = `${object.kind} ${name} was rejected: ${(error as Error).message}`;
@@ -214,7 +229,8 @@ export async function prepare(run: Run, scope: 'all' | 'missing' = 'all'): Promi
       else throw new OperationError(text);
     }
   }
-  if (changed.length > 0 && !test) note(`changed, to keep the copy apart from its source: ${changed.join(', ')}`);
+  if (changed.length > 0 && servesClients)
+    note(`changed, to keep the copy apart from its source: ${changed.join(', ')}`);
   for (const volume of volumesOf(set, ''))
     if (kindOf(set, volume) === 'external' && volume.csi === undefined)
       note(

@@ -14,6 +14,7 @@ import { claimUidsOf } from '../../workload/claims.ts';
 import { resourceOf } from '../../workload/workload.ts';
 import { originIn } from '../history/lineage.ts';
 import { placeOf } from './in-place.ts';
+import { MODES } from './mode.ts';
 import type { Run } from './run.ts';
 
 /**
@@ -34,8 +35,8 @@ export async function recordRestored({ context, target, stored, journal, undoes 
 }
 
 /** Withdraws the proof of the volumes that this restore has replaced. */
-export async function protectReplaced({ context, target, journal, swaps }: Run): Promise<void> {
-  for (const kept of swaps ? await setsIn(context, target.namespace) : [])
+export async function protectReplaced({ context, target, journal }: Run): Promise<void> {
+  for (const kept of target.mode === MODES.swap ? await setsIn(context, target.namespace) : [])
     if (kept.id === journal.state.swap?.kept)
       await updateLedger(context, ledgerOf(kept), (ledger) => withStates(ledger, volumeNames(kept), 'unique'));
 }
@@ -62,9 +63,9 @@ export function warnOfUnsaved({ context }: Run): void {
 /** Marks a workload that has taken its source's place, so that its backups continue the same history. */
 export async function continueHistory({ context, target, stored: { backup } }: Run, readAt: string): Promise<void> {
   const { client, clock } = context;
-  const { namespace, set, test } = target;
+  const { namespace, set } = target;
   const { statefulSet: name, uid } = backup.spec;
-  if (test || uid === undefined || namespace !== backup.metadata.namespace || set.metadata.name !== name) return;
+  if (uid === undefined || namespace !== backup.metadata.namespace || set.metadata.name !== name) return;
   try {
     const workloads = { ...resourceOf(set), namespace };
     const live = await client.get<KubeObject>(workloads, name);

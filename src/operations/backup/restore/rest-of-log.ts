@@ -18,8 +18,7 @@ import { isLater } from '../history/windows.ts';
 import { piecesOfLog } from '../log-pieces.ts';
 import { checkReach } from '../log-reach.ts';
 import type { StoredBackup } from '../stored.ts';
-import { findBackup } from './find.ts';
-import type { Request } from './plan.ts';
+import { findFor, type Request } from './request.ts';
 
 export const SAVE_LOG: PlannedStep = { name: 'save-log', description: 'save the rest of the log from the source' };
 
@@ -89,7 +88,7 @@ export async function withRestOfLog(context: Context, request: Request): Promise
     );
     return at === undefined
       ? { ...request, lastPiece: saved.status.log }
-      : { ...request, ...(await findBackup({ ...options, test: request.test }, context)) };
+      : { ...request, ...(await findFor(context, options, request.mode)) };
   } catch (error) {
     context.signal.throwIfAborted();
     context.warn(

@@ -24,11 +24,13 @@ import { presentOf } from '../stores/store.ts';
 import { wayAround } from './checksums.ts';
 import { copySelection } from './copy-label.ts';
 import { CLEAN_UP, Execution, recordTest, testPassed, UNDO } from './execution.ts';
+import { MODES } from './mode.ts';
 import { inOrder, stagesOf } from './order.ts';
 import { warnOfRootVolumes } from './own-volumes.ts';
 import { partsOf } from './parts.ts';
-import { type Plan, planOf, type Request, type RestoreOptions, requestOf } from './plan.ts';
+import { type Plan, planOf } from './plan.ts';
 import { LogCutShort } from './recover.ts';
+import { type Request, type RestoreOptions, requestOf } from './request.ts';
 import { SAVE_LOG, sourceOfRest, withRestOfLog } from './rest-of-log.ts';
 import { applicationResult, omissionsOf, type RestoreResult } from './result.ts';
 import { checkCanSave } from './safety-copy.ts';
@@ -75,12 +77,12 @@ async function settledPlans(context: Context, request: Request): Promise<readonl
 export async function planRestore(options: RestoreOptions, given: OperationContext): Promise<RestorePlan> {
   const context = accepting(contextOf(given, options), options);
   const request = await requestOf(context, options);
-  const { stored, namespace, test } = request;
+  const { stored, namespace, mode } = request;
   const savesLog = (await sourceOfRest(context, request)) !== undefined;
   const plans = await plansOf(context, { ...request, savesLog });
   for (const { run, state, abandoned, undoSwap } of plans) {
     const isFresh = abandoned?.recovery !== 'finish' && undoSwap === undefined && state.replaced === undefined;
-    if (run.target.inPlace && isFresh) await checkCanSave(run);
+    if (mode.replacesWorkload && isFresh) await checkCanSave(run);
     if (run.staging) await warnOfRootVolumes(run);
   }
   const advice = suggestJob(context, sourceBytesOf(stored.backup));
@@ -94,12 +96,14 @@ export async function planRestore(options: RestoreOptions, given: OperationConte
     path: stored.address,
     namespace,
     resumes: plans.some(({ abandoned }) => abandoned?.recovery === 'finish'),
-    steps: [...(savesLog ? [SAVE_LOG] : []), ...inOrder(steps, stagesFor(plans)), ...(test ? [CLEAN_UP] : [])].map(
-      ({ name, description }) => ({
-        name,
-        description,
-      }),
-    ),
+    steps: [
+      ...(savesLog ? [SAVE_LOG] : []),
+      ...inOrder(steps, stagesFor(plans)),
+      ...(mode.servesClients ? [] : [CLEAN_UP]),
+    ].map(({ name, description }) => ({
+      name,
+      description,
+    })),
     notRestored: omissionsOf(stored.backup),
     warnings: context.warnings,
   };
@@ -120,7 +124,8 @@ export async function planRestore(options: RestoreOptions, given: OperationConte
 export async function restore(options: RestoreOptions, given: OperationContext): Promise<RestoreResult> {
   const context = accepting(lending(contextOf(given, options)), options);
   const request = await withRestOfLog(context, await requestOf(context, options));
-  const { stored, namespace, test, at, startedAt } = request;
+  const { stored, namespace, mode, at, startedAt } = request;
+  const test = mode === MODES.test;
   const { metadata, spec } = stored.backup;
   const records = new Records(context);
   const order = { statefulSet: spec.statefulSet, backup: metadata.name, path: stored.address, test, ...(at && { at }) };
@@ -187,73 +192,104 @@ function checkNotStale({ job }: Context, { startedAt }: Request, { abandoned, st
     );
 }
 
-async function execute(context: Context, request: Request, plans: readonly Plan[]): Promise<RestoreResult> {
-  const { stored, test, options } = request;
-  const executions = plans.map((plan) => new Execution(plan));
-  // Only a full test is recorded as passed. A test that covers one member or starts no pod must not clear the recorded
-  // failure of an earlier full test.
-  const isJudged = test && options.member === undefined && options.start !== false;
-  try {
-    for (const { workload, before } of stagesFor(plans)) await executions[workload]!.advance(before);
-    for (const each of executions) await each.recordLineage();
-  } catch (error) {
-    // Record corruption even outside a test, so that retention and the recovery windows stop counting on that data.
-    const corrupt = [error, (error as Error).cause].find((each) => each instanceof CorruptBackup);
-    const judged = test || error instanceof LogCutShort ? executions.find((each) => each.suspect)?.suspect : undefined;
-    const suspect = corrupt === undefined ? judged : corrupt.address.startsWith(stored.address) ? 'backup' : 'log';
-    const failure = { [suspect === 'log' ? 'logTestFailedAt' : 'testFailedAt']: rfc3339(context.clock.now()) };
-    // A store that is read-only or down must not keep the restore from being undone.
-    if (suspect !== undefined)
-      await recordTest(context, stored, { ...failure, ...(corrupt && { logVerifiedUntil: undefined }) }).catch(
-        () => {},
-      );
-    if (corrupt !== undefined) context.warn('unfinished', wayAround(corrupt, stored, plans[0]!.run.pieces));
-    // Abort in reverse order, because the first execution deletes a test's namespace, which the others also use.
-    for (const each of executions.toReversed()) {
-      const undoes = await each.abort();
-      const { safetyCopy } = each;
-      if (
-        safetyCopy === undefined ||
-        (undoes &&
-          (await putBack(
-            { ...uncancellable(context), accepted: ['volatile-data', 'side-effects', 'other-data'] },
-            { ...request, undoes, failed: each.journal },
-            safetyCopy,
-          )))
-      )
-        continue;
-      context.warn(
-        'unfinished',
-        `to return to the data from before this restore: perdure restore ${shellQuote(safetyCopy)} --in-place${options.keyFile ? ' (with the same --key-file)' : ''}`,
-      );
-    }
-    throw error;
+/** One of each for every workload. */
+interface Restoring {
+  readonly plans: readonly Plan[];
+  readonly executions: readonly Execution[];
+}
+
+/** Records on the backup or its log that it is the cause of a failure, if it may be. */
+async function recordFailure(
+  context: Context,
+  { stored, mode }: Request,
+  { plans, executions }: Restoring,
+  error: unknown,
+): Promise<void> {
+  // Record corruption even outside a test, so that retention and the recovery windows stop counting on that data.
+  const corrupt = [error, (error as Error).cause].find((each) => each instanceof CorruptBackup);
+  const isVerdict = mode === MODES.test || error instanceof LogCutShort;
+  const judged = isVerdict ? executions.find((each) => each.suspect)?.suspect : undefined;
+  const suspect = corrupt === undefined ? judged : corrupt.address.startsWith(stored.address) ? 'backup' : 'log';
+  const failure = { [suspect === 'log' ? 'logTestFailedAt' : 'testFailedAt']: rfc3339(context.clock.now()) };
+  // A store that is read-only or down must not keep the restore from being undone.
+  if (suspect !== undefined)
+    await recordTest(context, stored, { ...failure, ...(corrupt && { logVerifiedUntil: undefined }) }).catch(() => {});
+  if (corrupt !== undefined) context.warn('unfinished', wayAround(corrupt, stored, plans[0]!.run.pieces));
+}
+
+async function abortAll(context: Context, request: Request, executions: readonly Execution[]): Promise<void> {
+  const undoing: Context = { ...uncancellable(context), accepted: ['volatile-data', 'side-effects', 'other-data'] };
+  // Abort in reverse order, because the first execution deletes a test's namespace, which the others also use.
+  for (const each of executions.toReversed()) {
+    const undoes = await each.abort();
+    const { safetyCopy } = each;
+    if (safetyCopy === undefined) continue;
+    const isBack = undoes && (await putBack(undoing, { ...request, undoes, failed: each.journal }, safetyCopy));
+    if (isBack) continue;
+    context.warn(
+      'unfinished',
+      `to return to the data from before this restore: perdure restore ${shellQuote(safetyCopy)} --in-place${request.options.keyFile ? ' (with the same --key-file)' : ''}`,
+    );
   }
-  if (!test && request.undoes === undefined) await context.job?.complete(completionOf(request, executions));
+}
+
+async function finishAll(request: Request, { plans, executions }: Restoring): Promise<RestoreResult> {
   const results: RestoreResult[] = [];
   for (const each of executions.toReversed()) results.unshift(await each.finish());
   const parts = plans
     .map(({ run }, index) => ({ run, result: results[index]! }))
     .filter(({ run }) => !isPartner(run.stored.backup));
-  const result = stored.backup.status.parts === undefined ? results[0]! : applicationResult(request, parts);
+  return request.stored.backup.status.parts === undefined ? results[0]! : applicationResult(request, parts);
+}
+
+async function concludeTest(context: Context, request: Request, restoring: Restoring): Promise<RestoreResult> {
+  const { stored, options } = request;
+  const { plans, executions } = restoring;
+  const result = await finishAll(request, restoring);
+  // Only a full test is recorded as passed. A test that covers one member or starts no pod must not clear the recorded
+  // failure of an earlier full test.
+  const isFull = options.member === undefined && options.start !== false;
   const isCutShort = plans.some(({ run: { target } }) => target.needsIsolation && target.staysStopped !== undefined);
-  if (isJudged && !isCutShort) await recordTest(context, stored, testPassed(context, result, plans[0]!.run));
-  if (test && !result.verified && !result.onlyBaseVerified)
+  if (isFull && !isCutShort) await recordTest(context, stored, testPassed(context, result, plans[0]!.run));
+  if (!result.verified && !result.onlyBaseVerified)
     context.harm(
       'wrong-result',
       `the test has not verified the backup's data. To check it your own way, ${stored.backup.spec.method === undefined ? 'add --query' : 'take the backup with hooks or snapshots, and let its test start the workload'}`,
     );
-  if (!test && request.undoes === undefined) {
+  await executions[0]!.sweep();
+  return result;
+}
+
+async function concludeRestore(context: Context, request: Request, restoring: Restoring): Promise<RestoreResult> {
+  const { stored, options, mode } = request;
+  const { plans, executions } = restoring;
+  const isUndo = request.undoes !== undefined;
+  if (!isUndo) await context.job?.complete(completionOf(request, executions));
+  const result = await finishAll(request, restoring);
+  if (!isUndo) {
     const isCopy = request.namespace !== stored.backup.metadata.namespace || options.name !== undefined;
-    const restored = parts.map(({ run }) => run.target);
+    const restored = plans.filter(({ run }) => !isPartner(run.stored.backup)).map(({ run }) => run.target);
     await resumeBackups(context, restored, {
-      wereLost: !isCopy && !options.inPlace,
+      wereLost: !isCopy && !mode.replacesWorkload,
       scheduleFollows: options.scheduleFollows === true,
       hadSchedule: stored.manifests.some((each) => savedSchedules(each).length > 0),
     });
   }
-  await executions[0]!.sweep();
   for (const plan of plans) checkNotStale(context, request, plan);
   const isRenamed = options.name !== undefined && options.name !== stored.backup.spec.statefulSet;
-  return isRenamed && !test ? { ...result, copy: await copySelection(context, plans[0]!.run.target) } : result;
+  return isRenamed ? { ...result, copy: await copySelection(context, plans[0]!.run.target) } : result;
+}
+
+async function execute(context: Context, request: Request, plans: readonly Plan[]): Promise<RestoreResult> {
+  const executions = plans.map((plan) => new Execution(plan));
+  const restoring = { plans, executions };
+  try {
+    for (const { workload, before } of stagesFor(plans)) await executions[workload]!.advance(before);
+    for (const each of executions) await each.recordLineage();
+  } catch (error) {
+    await recordFailure(context, request, restoring, error);
+    await abortAll(context, request, executions);
+    throw error;
+  }
+  return (request.mode.servesClients ? concludeRestore : concludeTest)(context, request, restoring);
 }

@@ -8,7 +8,8 @@ import { type Evidence, evidenceOf, verifies, weakestEvidence } from '../proof/e
 import { lacksRows } from '../volatile-rows.ts';
 import { type Check, LOG_CONTENTS } from './checks.ts';
 import type { CopySelection } from './copy-label.ts';
-import type { Request } from './plan.ts';
+import type { Mode } from './mode.ts';
+import type { Request } from './request.ts';
 import type { Run } from './run.ts';
 
 export interface RestoreResult {
@@ -92,7 +93,7 @@ const CONSISTENCY: Readonly<Record<Consistency, string>> = {
 interface Outcome extends Pick<RestoreResult, 'startedAt' | 'rtoSeconds' | 'holdsUntil' | 'rpoFrom' | 'evidence'> {
   readonly backup: Backup;
   readonly at: string | undefined;
-  readonly test: boolean;
+  readonly mode: Mode;
   readonly subject: string;
   readonly isLogUnproved?: boolean;
   readonly isPartial?: boolean;
@@ -106,7 +107,7 @@ interface Outcome extends Pick<RestoreResult, 'startedAt' | 'rtoSeconds' | 'hold
 function summaryOf({
   backup,
   at,
-  test,
+  mode,
   subject,
   did,
   resumedAt,
@@ -133,7 +134,8 @@ function summaryOf({
   const age = `${before}${humanDuration(secondsTo(startedAt) * 1000)} before the restore began${at === undefined ? ' (RPO)' : ''}`;
   const consistency = CONSISTENCY[backup.status.consistency ?? 'application-consistent'];
   const holds = `${scope}${consistency} until ${holdsUntil}, ${age}`;
-  const who = test ? `${verdict}: it` : subject;
+  // A test is about the backup, and any other restore about the workload.
+  const who = mode.servesClients ? subject : `${verdict}: it`;
   const time =
     resumedAt === undefined
       ? `${seconds} s (RTO)`
@@ -147,7 +149,7 @@ function summaryOf({
     seconds,
     rpoSeconds,
     notRestored: omissionsOf(backup),
-    text: `${who} ${what}, with ${holds}${onlyBaseVerified && !test ? '; only the base was verified' : ''}`,
+    text: `${who} ${what}, with ${holds}${onlyBaseVerified && mode.servesClients ? '; only the base was verified' : ''}`,
   };
 }
 
@@ -156,7 +158,7 @@ const resumedAt = ({ context, hasAnswered }: Omit<Run, 'journal'>): number | und
 
 export function resultOf(run: Run): RestoreResult {
   const { context, stored, target, journal, at, found } = run;
-  const { namespace, set, test, commands, staysStopped } = target;
+  const { namespace, set, mode, commands, staysStopped } = target;
   const { startedAt, logPieces, rtoSeconds = 0, safetyCopy, swap } = journal.state;
   const evidence = evidenceOf(found.checks, commands === undefined || commands.verbatim === true);
   const log = found.checks.find(({ name, result }) => name === LOG_CONTENTS && result === 'passed');
@@ -177,7 +179,7 @@ export function resultOf(run: Run): RestoreResult {
     ...summaryOf({
       backup,
       at,
-      test,
+      mode,
       subject,
       did,
       resumedAt: resumedAt(run),
@@ -189,7 +191,7 @@ export function resultOf(run: Run): RestoreResult {
       checks: found.checks,
       ...heldBy(run),
     }),
-    ...(test && found.bytesRead !== undefined && { bytesRead: found.bytesRead }),
+    ...(!mode.servesClients && found.bytesRead !== undefined && { bytesRead: found.bytesRead }),
     ...transfersOf(context),
     warnings: context.warnings,
   };
@@ -197,7 +199,7 @@ export function resultOf(run: Run): RestoreResult {
 
 /** Combines the results of an application's workloads. The application is verified if all workloads with data are. */
 export function applicationResult(
-  { stored: { backup, address }, namespace, test, at, startedAt }: Request,
+  { stored: { backup, address }, namespace, mode, at, startedAt }: Request,
   parts: readonly { readonly run: Omit<Run, 'journal'>; readonly result: RestoreResult }[],
 ): RestoreResult {
   const withData = parts.filter(({ run: { target } }) => target.commands !== undefined || target.volumes.length > 0);
@@ -209,7 +211,7 @@ export function applicationResult(
     backup,
     checks,
     at,
-    test,
+    mode,
     startedAt,
     subject: `${namespace}/${backup.spec.statefulSet}`,
     holdsUntil: backup.status.holdsUntil,

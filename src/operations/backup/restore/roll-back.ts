@@ -57,7 +57,7 @@ export async function rollBack(context: Context, target: Target, { token, create
     for (const each of created.filter(({ target: where }) => where.resource === resource))
       if (await remove(each).catch(failed(each))) removed.push(each);
   const hadMember = removed.some(({ target: where }) => CONTROLLERS.includes(where.resource));
-  const started = target.commands ? loadedMembers(set, target.commands, target.test).length : (set.spec.replicas ?? 1);
+  const started = target.commands ? loadedMembers(target).length : (set.spec.replicas ?? 1);
   const members = hadMember ? started : 0;
   for (let index = 0; index < members; index++) {
     const name = `${set.metadata.name}-${(set.spec.ordinals?.start ?? 0) + index}`;

@@ -7,8 +7,7 @@ import { Movers } from '../../movers/mover.ts';
 import { admittedWithin, exceedsQuota } from '../../workload/pods/admit.ts';
 import { bySize } from '../../workload/pods/sizes.ts';
 import { loaderPod } from './loader.ts';
-import type { Run } from './run.ts';
-import type { Staging } from './staging.ts';
+import type { Run, Staging } from './run.ts';
 
 type Planned = Omit<Run, 'journal'>;
 

@@ -1,13 +1,14 @@
+import type { KubeObject } from '../../../schema/object.ts';
 import type { Context } from '../../base/context.ts';
-import type { StatefulSet } from '../../base/observed.ts';
+import type { PersistentVolumeClaim, StatefulSet } from '../../base/observed.ts';
 import type { Recorded } from '../../custody/created.ts';
 import type { Journal } from '../../custody/journal.ts';
 import type { MemberFacts } from '../../members/index.ts';
 import type { Logins } from '../../workload/logins.ts';
 import type { Omission } from '../../workload/survey.ts';
+import type { Check } from '../proof/evidence.ts';
 import type { StoredBackup } from '../stored.ts';
-import type { Check } from './checks.ts';
-import type { Staging } from './staging.ts';
+import type { Surroundings } from './beside.ts';
 import type { RestoreState } from './state.ts';
 import type { DatabaseTarget, Target } from './target.ts';
 
@@ -16,6 +17,21 @@ export interface Query {
   readonly query: string;
   /** Default: `postgres` for PostgreSQL, 0 for Redis. */
   readonly database?: string | undefined;
+}
+
+export interface Staging {
+  /** The ID that the new volumes share as a `VolumeSet`. It is part of their claims' temporary names. */
+  readonly id: string;
+  /** The new claims, with their final names. `stage` creates them under temporary names. */
+  readonly claims: readonly PersistentVolumeClaim[];
+  /** The volumeClaimTemplates that hold the database. */
+  readonly templates: readonly string[];
+  /**
+   * The backup's ConfigMaps and Secrets that differ from the live objects. The loader pod uses temporary copies of the
+   * backup's versions.
+   */
+  readonly configuration: readonly KubeObject[];
+  readonly surroundings: Surroundings;
 }
 
 /** The state that the steps of one restore share. */
@@ -49,11 +65,8 @@ export interface Run extends Pick<Recorded, 'adaptPod'> {
   readonly hasAnswered: boolean;
   /** Set during an in-place restore, until the new volumes are filled. */
   readonly staging?: Staging | undefined;
-  /**
-   * Present if the restore swaps in new volumes instead of overwriting the old volumes. If `savesCopy` is true, the old
-   * volumes are also backed up to the store.
-   */
-  readonly swaps?: { readonly savesCopy: boolean } | undefined;
+  /** Whether a swap also backs the old volumes up to the store. */
+  readonly savesKeptVolumes: boolean;
   /** True if the loaded data is converted to another major version, which gives the database a new ID. */
   readonly isConverted?: boolean;
   readonly journal: Journal<RestoreState>;

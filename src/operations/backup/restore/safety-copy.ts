@@ -236,13 +236,13 @@ export async function saveVolatileData(run: Run): Promise<VolatileData | undefin
  * @throws OperationError
  */
 export async function checkCanSave(run: Omit<Run, 'journal'>): Promise<void> {
-  const { context, target, swaps } = run;
+  const { context, target } = run;
   const set = await currentOf(context, target);
   if (set === null || !(await isUp(context, set))) return;
   const workload = await workloadOf(context, set);
   const { profile } = workload;
   if (!hasOwnBackup(profile) || backupMethodOf(profile)?.partial) return;
-  if (swaps && (await keepsDataOnClaims(run, workload))) return;
+  if (!target.mode.reusesVolumes && (await keepsDataOnClaims(run, workload))) return;
   await openSource({ ...context, report() {} }, workload).catch((error: Error) => {
     context.signal.throwIfAborted();
     if (!(error instanceof OtherTopology)) throw notSaved(set, error);

@@ -2,7 +2,6 @@
 // volumes.
 
 import { PERSISTENT_VOLUME_CLAIMS, PODS } from '../../../client/resources.ts';
-import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, OperationError } from '../../base/context.ts';
 import type { PersistentVolumeClaim } from '../../base/observed.ts';
 import { create, type Recorded } from '../../custody/created.ts';
@@ -14,28 +13,13 @@ import { addressOf, nameOf } from '../../workload/objects.ts';
 import { labelOfUsers, withLabel } from '../../workload/pods/selinux.ts';
 import { templateNames, type Volume, volumesOf } from '../../workload/volumes.ts';
 import type { Backup } from '../format.ts';
-import { besideWorkload, type Surroundings } from './beside.ts';
+import { besideWorkload } from './beside.ts';
 import { currentOf, databaseVolumes } from './in-place.ts';
 import { changedObjects, prepare } from './place.ts';
-import type { Run } from './run.ts';
+import type { Run, Staging } from './run.ts';
 import { memberClaims } from './storage.ts';
 import { surroundingsOf } from './surroundings.ts';
 import type { Target } from './target.ts';
-
-export interface Staging {
-  /** The ID that the new volumes share as a `VolumeSet`. It is part of their claims' temporary names. */
-  readonly id: string;
-  /** The new claims, with their final names. `stage` creates them under temporary names. */
-  readonly claims: readonly PersistentVolumeClaim[];
-  /** The volumeClaimTemplates that hold the database. */
-  readonly templates: readonly string[];
-  /**
-   * The backup's ConfigMaps and Secrets that differ from the live objects. The loader pod uses temporary copies of the
-   * backup's versions.
-   */
-  readonly configuration: readonly KubeObject[];
-  readonly surroundings: Surroundings;
-}
 
 /**
  * Returns the claims that get new volumes. These are the claims that the backup is loaded into, and the data claims of

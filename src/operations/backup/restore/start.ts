@@ -1,25 +1,18 @@
 import { parseTime } from '../../../base/time.ts';
-import { PERSISTENT_VOLUME_CLAIMS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { labelSelectorMatcher } from '../../../schema/selectors.ts';
 import { failedTo } from '../../base/context.ts';
 import { isReady } from '../../base/facts/pod-facts.ts';
 import type { Pod, StatefulSet } from '../../base/observed.ts';
 import { nullIfMissing, readAll } from '../../base/reads.ts';
-import { counted } from '../../base/text.ts';
 import { create } from '../../custody/created.ts';
-import { endInheritedLosses } from '../../custody/custodian.ts';
 import { scaleToZero } from '../../custody/effects.ts';
 import { underLock } from '../../custody/permits.ts';
-import { startReplicaSets } from '../../custody/swap/replica-sets.ts';
 import type { Assembly } from '../../databases/backup-method.ts';
 import { JoinedOtherCluster } from '../../databases/cluster-backup.ts';
 import { containerFor } from '../../members/index.ts';
 import { setOf } from '../../workload/cluster-access.ts';
 import { findLeader } from '../../workload/leader.ts';
-import { typed } from '../../workload/objects.ts';
-import { ensureLogins } from '../../workload/passwords.ts';
-import { claimIn } from '../../workload/pods/claims.ts';
 import { HelperLost } from '../../workload/pods/lost.ts';
 import { limitWhileStopped, STALL_MS, watchingHelpers } from '../../workload/pods/stall-watch.ts';
 import { checkNotCrashing, runs, until, untilPod } from '../../workload/pods/wait.ts';
@@ -27,13 +20,9 @@ import { type Member, memberOf } from '../../workload/transfer/member.ts';
 import { firstMember, isDeployment, podsOfDeployment, resourceOf } from '../../workload/workload.ts';
 import { isPartner } from '../joint.ts';
 import { joinReplicaSet, joinStatefulSet, releaseLoader } from './adopt.ts';
-import { checkOtherAccounts, earlierPasswords } from './adopt-password.ts';
 import { restoreAccess } from './driver.ts';
 import { locationsOf, membersOf, stopLoaders } from './load.ts';
-import { applyPolicy } from './place.ts';
-import { recordRestored } from './record.ts';
-import { releaseFields } from './release-fields.ts';
-import type { DatabaseRun, Run } from './run.ts';
+import type { DatabaseRun } from './run.ts';
 
 /** How long to wait for a restored member to start. Recovering a large database can take a long time. */
 const READY_MS = 60 * 60_000;
@@ -120,10 +109,10 @@ const hasBegun = ({ status }: Pod): boolean =>
   );
 
 /** In a restore in place the database is down, so a member that does nothing has only a few minutes to become Ready. */
-async function untilReady(run: DatabaseRun, pod: string): Promise<void> {
+async function untilReadyInPlace(run: DatabaseRun, pod: string): Promise<void> {
   const { context, target, patienceMs } = run;
   const container = containerFor(target.set, target.profile);
-  if (!target.inPlace || container === undefined) return untilEach(run, [pod], isReady);
+  if (container === undefined) return untilEach(run, [pod], isReady);
   await untilEach(run, [pod], hasBegun, Math.max(patienceMs, MOUNT_MS));
   await untilEach(run, [pod], runs(container.name));
   const probes = target.set.spec.template.spec.containers.flatMap((each) => [each.startupProbe, each.readinessProbe]);
@@ -164,7 +153,18 @@ async function stopCopy({ context, target, cluster = [target.set] }: DatabaseRun
   }
 }
 
-async function restoreCluster(run: DatabaseRun, assembly: Assembly): Promise<void> {
+/** How a mode watches the first members start. */
+export interface Watch {
+  untilReady(run: DatabaseRun, pod: string): Promise<void>;
+  /** Runs if the members have joined a cluster other than their own. */
+  onJoinedOther?(run: DatabaseRun): Promise<void>;
+}
+
+export const AS_ISOLATED: Watch = { untilReady: (run, pod) => untilEach(run, [pod], isReady) };
+export const AS_NEW: Watch = { ...AS_ISOLATED, onJoinedOther: stopCopy };
+export const AS_REPLACEMENT: Watch = { untilReady: untilReadyInPlace };
+
+async function restoreCluster(run: DatabaseRun, assembly: Assembly, watch: Watch): Promise<void> {
   const { context, target, journal } = run;
   const access = await restoreAccess(run);
   const isRunning = ({ metadata, status }: Pod): boolean => {
@@ -177,7 +177,7 @@ async function restoreCluster(run: DatabaseRun, assembly: Assembly): Promise<voi
     const early = access.members.filter((member) => !assembly.startsLate?.(access.index, member));
     await untilEach(run, early, assembly.restoresUnready ? isRunning : isReady);
     await assembly.restore(access).catch(async (error) => {
-      if (error instanceof JoinedOtherCluster && !target.inPlace && !target.test) await stopCopy(run);
+      if (error instanceof JoinedOtherCluster) await watch.onJoinedOther?.(run);
       return failedTo(context, 'the data could not be restored')(error);
     });
     await journal.save({ isImported: true });
@@ -185,7 +185,7 @@ async function restoreCluster(run: DatabaseRun, assembly: Assembly): Promise<voi
   await untilEach(run, access.members, isReady);
 }
 
-export async function startMember(run: DatabaseRun): Promise<void> {
+export async function startMember(run: DatabaseRun, watch: Watch): Promise<void> {
   const { context, target, journal } = run;
   const { namespace, set, storage, commands } = target;
   const sets = { ...resourceOf(set), namespace };
@@ -203,9 +203,9 @@ export async function startMember(run: DatabaseRun): Promise<void> {
   if (storage.loadsInMember) await releaseLoader(run);
   run.found.member = await currentMember(run);
   if (isPartner(run.stored.backup)) return;
-  if (commands.assembly) await restoreCluster(run, commands.assembly);
+  if (commands.assembly) await restoreCluster(run, commands.assembly, watch);
   else {
-    await untilReady(run, run.found.member);
+    await watch.untilReady(run, run.found.member);
     await untilAnswer(run);
   }
   const { rtoSeconds = Math.round(context.clock.now() - parseTime(journal.state.startedAt)) / 1000 } = journal.state;
@@ -216,42 +216,4 @@ export async function startMember(run: DatabaseRun): Promise<void> {
       .catch(failedTo(context, 'the restored member could not be cleaned up'));
   const { swap } = journal.state;
   if (swap !== undefined) await journal.save({ swap: { ...swap, replicas: set.spec.replicas ?? 1 } });
-}
-
-/** A restore in place waits for the replicas, and checks the same afterwards. */
-function warnOfBlockedCommits({ context, target, found: { commit, member } }: Run, replicas: number): void {
-  if (target.inPlace || !commit?.known) return;
-  const { needed, setting, fallsBack } = commit.value;
-  if (fallsBack || needed < Math.max(1, replicas)) return;
-  context.harm(
-    'locked-out',
-    `${member} cannot commit: ${setting} requires ${counted(needed, 'replica')}, and the restore starts ${Math.max(0, replicas - 1)}. Change that setting, or add replicas`,
-  );
-}
-
-/**
- * Scales the StatefulSet up. The other members copy their data from the first member, as they would from any leader.
- */
-export async function startOthers(run: Run): Promise<void> {
-  const { context, target } = run;
-  const { client } = context;
-  const { namespace, set, storage } = target;
-  for (const claim of storage.laterClaims)
-    if ((await claimIn(context, namespace, claim.metadata.name)) === null)
-      await client.create({ ...PERSISTENT_VOLUME_CLAIMS, namespace }, claim);
-  const [sets, name] = [{ ...resourceOf(set), namespace }, set.metadata.name ?? ''];
-  const { replicas = 1 } = set.spec;
-  const live = await client.get<KubeObject>(sets, name);
-  const workload = { set: typed(live), profile: target.profile };
-  if (target.inPlace) await recordRestored(run);
-  if (!target.test) await endInheritedLosses(context, { namespace, workload: live });
-  warnOfBlockedCommits(run, replicas);
-  if (replicas > 0) await ensureLogins(context, workload, earlierPasswords(run));
-  if (replicas > 0) await checkOtherAccounts(run, workload);
-  // A user may have scaled the StatefulSet since an earlier run of this restore, so scale up only if the replica count
-  // is still 1.
-  if (replicas > 1 && live.spec.replicas === 1) await client.patch(sets, name, 'merge', { spec: { replicas } });
-  if (target.inPlace && run.journal.isHeld) await startReplicaSets(context, namespace, name);
-  await applyPolicy(context, target);
-  await releaseFields(context, target, run.journal.state.token);
 }

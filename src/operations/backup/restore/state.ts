@@ -1,5 +1,5 @@
 import type { RestoreRecord } from '../../custody/record.ts';
-import type { Check } from './checks.ts';
+import type { Check } from '../proof/evidence.ts';
 
 /** The facts that the database reported after recovery. Empty if its profile does not report them. */
 export interface Recovered {

@@ -8,6 +8,7 @@ import { firstMember, isDeployment } from '../../workload/workload.ts';
 import type { ClaimMetadata } from '../claim-metadata.ts';
 import { type Backup, sourceBytesOf } from '../format.ts';
 import type { PlacedVolume } from './choose-volumes.ts';
+import type { Mode } from './mode.ts';
 
 /** The volumes of a restore. */
 export interface Storage {
@@ -20,7 +21,7 @@ export interface Storage {
   readonly otherClaims: readonly PersistentVolumeClaim[];
   /**
    * Claims of the other members that need a size or metadata from the backup. The StatefulSet controller would use only
-   * the volumeClaimTemplate, so `startOthers` creates these claims before it scales up.
+   * the volumeClaimTemplate, so finish.ts creates these claims before it scales up.
    */
   readonly laterClaims: readonly PersistentVolumeClaim[];
   /** Names of the volumes that start empty, and that the loader may write to. */
@@ -74,9 +75,15 @@ export const memberClaims = (
   recorded: ClaimMetadata = {},
 ): readonly PersistentVolumeClaim[] => claimsOf(set, ordinal, sizes, recorded).map(({ claim }) => claim);
 
+interface Loading {
+  readonly set: StatefulSet;
+  readonly commands: BackupMethod | undefined;
+  readonly mode: Mode;
+}
+
 /** The names of the members that a restore loads data into. The others copy their data from the first. */
-export function loadedMembers(set: StatefulSet, commands: BackupMethod | undefined, test: boolean): readonly string[] {
-  const needsAll = commands?.needsAllMembers(test ? 'test' : 'restore');
+export function loadedMembers({ set, commands, mode }: Loading): readonly string[] {
+  const needsAll = commands?.needsAllMembers(mode.purpose);
   const length = needsAll ? Math.max(1, set.spec.replicas ?? 1) : 1;
   return Array.from({ length }, (_, index) => `${set.metadata.name}-${startOf(set) + index}`);
 }

@@ -4,7 +4,8 @@
 import { NAMESPACES, SECRETS, STATEFUL_SETS } from '../../../client/resources.ts';
 import { backup } from '../../backup/backup.ts';
 import { Execution } from '../../backup/restore/execution.ts';
-import { type Plan, planOf, requestOf } from '../../backup/restore/plan.ts';
+import { type Plan, planOf } from '../../backup/restore/plan.ts';
+import { requestOf } from '../../backup/restore/request.ts';
 import type { RestoreResult } from '../../backup/restore/result.ts';
 import type { DatabaseRun, Run as Restore } from '../../backup/restore/run.ts';
 import { restoredMember } from '../../backup/restore/start.ts';

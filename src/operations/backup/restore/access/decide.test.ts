@@ -29,7 +29,7 @@ function decide(database: string, container: object, more: object, pod = {}) {
     saved: [],
     present: [],
     configMaps: [],
-    inPlace: false,
+    replacesWorkload: false,
     newPassword: () => `new-${++count}`,
     ...more,
   });

@@ -13,7 +13,7 @@ export interface Situation extends Restored {
   /** The Secrets that the target has, and keeps. */
   readonly present: readonly KubeObject[];
   readonly configMaps: readonly KubeObject[];
-  readonly inPlace: boolean;
+  readonly replacesWorkload: boolean;
   newPassword(): string;
 }
 
@@ -78,7 +78,7 @@ function stateOf(situation: Situation, name: string) {
   const taken = Object.entries(savedData).filter(([key]) => live === undefined || named.includes(key));
   const data: Readonly<Record<string, string>> = { ...Object.fromEntries(taken), ...live?.data };
   // A key that the Secret of a running workload lacks was removed on purpose.
-  const outlined = (saved && !(live && situation.inPlace) && outlineIn(saved)?.keys) || [];
+  const outlined = (saved && !(live && situation.replacesWorkload) && outlineIn(saved)?.keys) || [];
   const lacking = [...new Set([...named, ...outlined])].filter((key) => !(key in data));
   const isKnown = live !== undefined || saved?.data !== undefined || (saved !== undefined && !outlineIn(saved));
   return { name, object: live ?? saved, named, data, lacking, isKnown };

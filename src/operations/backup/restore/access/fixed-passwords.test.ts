@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { PROFILES } from '../../../members/index.ts';
+import { MODES } from '../mode.ts';
 import { checkFixedPasswords } from './fixed-passwords.ts';
 
 const TAKEN = '2026-01-02T00:00:00Z';
@@ -13,7 +14,8 @@ function check(name: string, variable: string, present: object, manifests: objec
   const env = [{ name: variable, valueFrom: { secretKeyRef: { name: 'db', key: 'password' } } }];
   const set = { metadata: {}, spec: { template: { spec: { containers: [{ name, image: name, env }] } } } };
   const profile = PROFILES.find((each) => each.name === name);
-  const target = { namespace: 'shop', set, profile, keptSecrets: ['db'], objects: [present], inPlace };
+  const mode = inPlace ? MODES.swap : MODES.create;
+  const target = { namespace: 'shop', set, profile, keptSecrets: ['db'], objects: [present], mode };
   const backup = { metadata: { namespace: 'shop' }, status: { holdsUntil: TAKEN } };
   return checkFixedPasswords(
     { client: { get: async () => present } } as never,

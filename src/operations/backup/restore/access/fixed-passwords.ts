@@ -15,19 +15,16 @@ import { sourcesIn, textIn } from './accounts.ts';
 /** A variable or a file. The passwords of key stores are read at each start. */
 const PASSWORD = /(?<!STORE[_-]?|KEY[_-])(PASSWORD|PASS)$/i;
 
-type Restored = Pick<
-  Target,
-  'namespace' | 'set' | 'profile' | 'test' | 'keptSecrets' | 'objects' | 'inPlace' | 'oldSecrets'
->;
+type Restored = Pick<Target, 'namespace' | 'set' | 'profile' | 'mode' | 'keptSecrets' | 'objects' | 'oldSecrets'>;
 
 /** @throws OperationError if a Secret has, or may have, another password than the data that is restored */
 export async function checkFixedPasswords(
   context: Context,
-  { namespace, set, profile, test, keptSecrets, objects, inPlace, oldSecrets }: Restored,
+  { namespace, set, profile, mode, keptSecrets, objects, oldSecrets }: Restored,
   { backup, manifests }: Pick<StoredBackup, 'backup' | 'manifests'>,
 ): Promise<void> {
   const areFixed = DATABASES.some((each) => each.hasFixedPasswords && each.profile?.name === profile?.name);
-  const container = profile && areFixed && !test ? containerFor(set, profile) : undefined;
+  const container = profile && areFixed && mode.servesClients ? containerFor(set, profile) : undefined;
   if (container === undefined) return;
   const sources = sourcesIn(objects);
   const saved = sourcesIn(manifests.filter(hasValues));
@@ -51,7 +48,7 @@ export async function checkFixedPasswords(
       'locked-accounts',
       `${listed([...changed])} may have changed since the backup, and the restored ${profile!.name} accepts only the passwords of that time until you change them`,
     );
-  else if (inPlace && hasAccounts && !oldSecrets)
+  else if (mode.replacesWorkload && hasAccounts && !oldSecrets)
     refuseUnlessAccepted(
       context,
       'locked-accounts',

@@ -7,7 +7,6 @@ import type { Context } from '../../../base/context.ts';
 import type { StatefulSet } from '../../../base/observed.ts';
 import { unlessForbidden } from '../../../base/reads.ts';
 import { refuseUnlessAccepted } from '../../../custody/risks.ts';
-import { liveVersionOf } from '../../../workload/objects.ts';
 import type { Backup } from '../../format.ts';
 import { DIRECTIONS, type Direction, isOfNamespace } from '../../own-policies.ts';
 
@@ -23,7 +22,7 @@ export async function policiesIn({ client }: Context, namespace: string): Promis
 }
 
 /**
- * Returns the objects with the policies to create. A workload that is replaced in place keeps the rules that it has.
+ * Returns the objects with the policies to create. A workload that is `replaced` keeps the rules that it has.
  * @throws OperationError if the rules of the source are unknown, and nothing else protects the workload
  */
 export async function withNetworkRules(
@@ -31,11 +30,10 @@ export async function withNetworkRules(
   { status }: Backup,
   set: StatefulSet,
   objects: readonly KubeObject[],
-  inPlace: boolean,
+  replaced: StatefulSet | null,
 ): Promise<readonly KubeObject[]> {
   const { namespace = '' } = set.metadata;
   const present = await policiesIn(context, namespace);
-  const replaced = inPlace ? ((await liveVersionOf(context, namespace, set)) as StatefulSet | null) : null;
   const isLimited = (pods: StatefulSet, direction: Direction) => present.some((each) => limits(each, pods, direction));
   // The backup's pods may have other labels than those that the present policies select.
   const keepsRules =

@@ -13,7 +13,10 @@ import type { Run } from '../run.ts';
 
 /** The safety copy that undoes a restore has the right logins itself. */
 export const comparesLogins = ({ target, undoes }: Pick<Run, 'target' | 'undoes'>): boolean =>
-  target.inPlace && !target.oldSecrets && undoes === undefined && backupMethodOf(target.profile)?.logins !== undefined;
+  target.mode.replacesWorkload &&
+  !target.oldSecrets &&
+  undoes === undefined &&
+  backupMethodOf(target.profile)?.logins !== undefined;
 
 /** A copy of volumes cannot be given other logins. */
 export const keepsLogins = (run: Pick<Run, 'target' | 'undoes'>): boolean =>

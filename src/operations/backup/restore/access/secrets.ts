@@ -3,7 +3,7 @@
 import { nameSuffix } from '../../../../base/random.ts';
 import { SECRETS } from '../../../../client/resources.ts';
 import type { KubeObject } from '../../../../schema/object.ts';
-import { keyText } from '../../../accounts/sources.ts';
+import { keyText, type SecretKey } from '../../../accounts/sources.ts';
 import { type Context, OperationError } from '../../../base/context.ts';
 import { nullIfMissing, unlessForbidden } from '../../../base/reads.ts';
 import { listed, plural } from '../../../base/text.ts';
@@ -14,6 +14,7 @@ import type { Backup } from '../../format.ts';
 import { clusterOf } from '../../history/lineage.ts';
 import { manifestOf } from '../../manifests.ts';
 import { hasValues, isSecret, outlineIn } from '../../secret-outlines.ts';
+import type { Mode } from '../mode.ts';
 import type { Restored } from './accounts.ts';
 import { type Keys, provide, secretsNeeded } from './decide.ts';
 
@@ -21,8 +22,7 @@ const PASSWORD_LENGTH = 30;
 
 export interface Place {
   readonly namespace: string;
-  readonly test: boolean;
-  readonly inPlace: boolean;
+  readonly mode: Mode;
   readonly isRenamed: boolean;
   readonly oldSecrets: boolean;
 }
@@ -40,20 +40,21 @@ export async function withSourceValues(
   context: Context,
   { metadata, spec }: Backup,
   manifests: readonly KubeObject[],
-  { namespace, test, isRenamed, oldSecrets }: Place,
+  { namespace, mode, isRenamed, oldSecrets }: Place,
 ): Promise<readonly KubeObject[]> {
-  const isElsewhere = test || isRenamed || namespace !== metadata.namespace;
+  const onlyFillsGaps = !mode.servesClients;
+  const isElsewhere = onlyFillsGaps || isRenamed || namespace !== metadata.namespace;
   if (oldSecrets || !isElsewhere || !manifests.some(isSecret)) return manifests;
   // Another cluster can have a namespace with the same name.
   const cluster = await clusterOf(context, metadata.namespace);
-  const isSourceHere = test || cluster === spec.cluster || spec.cluster === undefined;
+  const isSourceHere = onlyFillsGaps || cluster === spec.cluster || spec.cluster === undefined;
   const current = async (saved: KubeObject): Promise<readonly KubeObject[]> => {
-    if (!isSecret(saved) || (test && hasValues(saved))) return [saved];
+    if (!isSecret(saved) || (onlyFillsGaps && hasValues(saved))) return [saved];
     const wasAsked = outlineIn(saved)?.wasAsked ?? true;
     const read = (from: string) => secretIn(context, from, nameOf(saved)).catch(unlessForbidden);
     // Without its outline, the Secret keeps its name, and is shared.
     if (!wasAsked && isRenamed && (await read(namespace)) !== null) return [];
-    const live = isSourceHere && (wasAsked || test) ? await read(metadata.namespace) : null;
+    const live = isSourceHere && (wasAsked || onlyFillsGaps) ? await read(metadata.namespace) : null;
     if (live === null) return [saved];
     const data = { ...saved.data, ...live.data };
     return [wasAsked ? { ...live, data } : { ...saved, data }];
@@ -67,6 +68,10 @@ export interface Secrets {
   readonly kept: readonly string[];
   /** The names of those that overwrite a Secret of the target. */
   readonly replacing: readonly string[];
+  /** The passwords that are new, because the backup has none. */
+  readonly generated: readonly SecretKey[];
+  /** What the source had, and the workload starts without. */
+  readonly leftOut: readonly Keys[];
 }
 
 const textOf = ({ name, keys }: Keys): string =>
@@ -90,7 +95,7 @@ export async function secretsFor(
   context: Context,
   restored: Restored,
   { own, peers, earlier }: Objects,
-  { namespace, test, inPlace, oldSecrets }: Place,
+  { namespace, mode, oldSecrets }: Place,
 ): Promise<Secrets> {
   const needed = secretsNeeded(restored);
   const ownNames = own.filter(isSecret).map(nameOf);
@@ -101,7 +106,7 @@ export async function secretsFor(
     ...own.filter((each) => isSecret(each) && !isLostRecord(each)),
     ...peers.filter(isSecret).filter(isShared),
   ];
-  const replacing = test || oldSecrets ? own.filter(hasValues).map(nameOf) : [];
+  const replacing = mode.ownsObjects || oldSecrets ? own.filter(hasValues).map(nameOf) : [];
   const others = [...new Set([...ownNames, ...needed])].filter((name) => !replacing.includes(name));
   const find = async (name: string) =>
     earlier.findLast((each) => nameOf(each) === name) ?? (await secretIn(context, namespace, name)) ?? [];
@@ -111,21 +116,24 @@ export async function secretsFor(
     saved,
     present,
     configMaps: [...own, ...peers].filter(({ kind }) => kind === 'ConfigMap'),
-    inPlace,
+    replacesWorkload: mode.replacesWorkload,
     newPassword: () => nameSuffix(context.random, PASSWORD_LENGTH),
   });
   if (required.length > 0)
     throw new OperationError(
       `it needs ${listed(required.map(textOf), 8)}, and the backup has no value for that. Nothing was changed. Create it in the target namespace (for a test, that of --test-in)${generated.length > 0 ? ". The database's passwords are added if you leave them out" : ''}:\n${required.map((each) => `  ${commandFor(each, namespace)}`).join('\n')}`,
     );
-  if (generated.length > 0 && !test)
+  return { secrets, kept: present.map(nameOf), replacing, generated, leftOut };
+}
+
+export function reportMissingValues(context: Context, namespace: string, { generated, leftOut }: Secrets): void {
+  if (generated.length > 0)
     context.note(
       `the backup has no passwords, so the database gets new ones, in ${listed(generated.map(keyText), 8)}. Give them to any client that has its own copy`,
     );
-  if (leftOut.length > 0 && !test)
+  if (leftOut.length > 0)
     context.warn(
       'next-step',
       `supply ${listed(leftOut.map(textOf), 8)} in ${namespace}, if you still use that. The backup has no value for it`,
     );
-  return { secrets, kept: present.map(nameOf), replacing };
 }
