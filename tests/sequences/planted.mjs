@@ -17,7 +17,7 @@ export const PLANTED = {
   ),
   'last-writer-wins': bug('a source that came back wins a restore', after('hasLog', 'outlive'), [
     'backup/history/choose.ts',
-    'histories.twinsOf(history)',
+    'histories.remoteRivalsOf(history)',
     '[]',
   ]),
   'old-read-back': bug('retention trusts a backup that has rotted', after('hasLog', '"prune"'), [

@@ -43,7 +43,8 @@ export function setApart(
   const { rewrite = [], shares: signs = [], namespaceVariable } = backupMethodOf(profile) ?? {};
   const { rewrite: quieting = [], editArguments } = quiet ?? {};
   const rules = [...rewrite, ...quieting, ...addressRules([...saved, ...peers], from, to)];
-  const [changed, shares] = [new Set<string>(), new Set<string>()];
+  const changed = new Set<string>();
+  const shares = new Set<string>();
   const edit: Edit = (text, key, where) => {
     for (const { match, says } of signs)
       if (new RegExp(match, 'm').test(`${key}\n${text}`)) shares.add(`${says} (${where})`);

@@ -33,6 +33,7 @@ import { checkReach } from './log-reach.ts';
 import { logSourceOf } from './log-source.ts';
 import { recall } from './log-summary/recall.ts';
 import { SummarySlots } from './log-summary/slots.ts';
+import { recipientsOf } from './old-formats.ts';
 import { saveInterruption, savePiece } from './save-piece.ts';
 import { openDestination, openSource, readWorkload, type SourceOptions } from './source.ts';
 import { cloudOf } from './stores/clouds.ts';
@@ -117,16 +118,17 @@ async function checkKeysOfBase(
   keyFile: string | undefined,
 ): Promise<void> {
   const { name } = base.metadata;
-  const { encryption, keyIds } = base.spec;
+  const { encryption } = base.spec;
   if ((encryption === undefined) !== (keyFile === undefined))
     throw new NeedsBackup(
       `${name} is ${keyFile === undefined ? '' : 'not '}encrypted. Use --key-file for both, or for neither.`,
     );
   if (keyFile === undefined) return;
   const { recipients, identities } = readKeys(keyFile);
-  if (keyIds !== undefined && !hasKeys(base, recipients))
+  const areKeysKnown = recipientsOf(base) !== 'unknown';
+  if (areKeysKnown && !hasKeys(base, recipients))
     warn('next-step', `the keys have changed since ${name}. Keep the former ones, and take a backup`);
-  if (keyIds !== undefined || identities.length === 0) return;
+  if (areKeysKnown || identities.length === 0) return;
   await readText(decrypt(store.read(name, 'manifests.yaml.age'), identities)).catch((error: unknown) => {
     throw error instanceof WrongKey ? new NeedsBackup(`${name} was encrypted for another key. ${RESTART}.`) : error;
   });

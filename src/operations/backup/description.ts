@@ -1,7 +1,7 @@
 import type { KubeObject } from '../../schema/object.ts';
-import type { Compression } from '../workload/transfer/filters.ts';
 import { parseDocuments, readText } from './documents.ts';
 import { type Backup, LATEST_FORMAT, type StoredFile } from './format.ts';
+import { formatVersionOf, upgraded } from './old-formats.ts';
 import { type BackupStore, DESCRIPTION } from './stores/store.ts';
 
 /**
@@ -25,21 +25,12 @@ export const hasRandomPart = (name: string): boolean => /t\d{6}z[0-9a-z]{8}(\.|$
 export function asBackup(object: KubeObject | undefined): Backup {
   if (object?.kind !== 'Backup' || typeof object.status?.holdsUntil !== 'string' || object.spec === undefined)
     throw new Error(`${DESCRIPTION} does not describe a backup`);
-  return object as unknown as Backup;
+  const name = object.metadata?.name ?? '';
+  return upgraded(object as unknown as Backup, name.startsWith('log.') && !NAME.test(name));
 }
 
-export const formatVersionOf = ({ spec }: Backup): number => spec.formatVersion ?? 1;
 export const isReadable = (backup: Backup): boolean => formatVersionOf(backup) <= LATEST_FORMAT;
 export const storedName = ({ spec }: Backup, file: string): string => (spec.encryption ? `${file}.age` : file);
-
-/**
- * Returns the compression method of a backup, or of an archived piece of a transaction log (`log.*`). Before format 3,
- * those pieces were gzipped without setting `spec.compression`.
- */
-export const compressionOf = (backup: Backup): Compression | undefined =>
-  formatVersionOf(backup) < 3 && backup.metadata.name.startsWith('log.') && !NAME.test(backup.metadata.name)
-    ? 'gzip'
-    : backup.spec.compression;
 
 type DataFile = Omit<StoredFile, 'source'>;
 

@@ -4,10 +4,7 @@ import type { Omission } from '../workload/survey.ts';
 import type { Compression } from '../workload/transfer/filters.ts';
 import type { Measured } from '../workload/transfer/receipt.ts';
 
-/**
- * The version of the backup format. Format 1 lacks the field `formatVersion` and the proofs described in
- * docs/reference/backups.md. Format 2 does not support compression, volume backups or application backups.
- */
+/** The version of the backup format. old-formats.ts has the earlier ones. */
 export const FORMAT_VERSION = 3;
 /**
  * Format 4 adds `status.files` and `spec.physical`. It is used only for backups that need one of these fields, so

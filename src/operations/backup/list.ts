@@ -11,7 +11,7 @@ import { type BackupStore, openStore } from './stores/index.ts';
 /**
  * - `Verified`: a restore test confirmed the backup's contents.
  * - `Stored`: the checksums were confirmed, but not yet the contents.
- * - `Unproven`: neither was confirmed, as in backup format 1.
+ * - `Unproven`: neither was confirmed.
  * - `TestFailed`: the latest restore test failed.
  * - `Damaged`: a file is missing, or no longer has the size that was written.
  * - `Archived`: its data is in an archive tier, and must be fetched from there before a restore.

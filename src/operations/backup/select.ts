@@ -12,6 +12,7 @@ import { hasSameSource, historyIdOf, isUsable, kindOf } from './history/historie
 import { Histories, readHistories } from './history/rivals.ts';
 import { successorsOf } from './history/successors.ts';
 import { isLater, type Reach } from './history/windows.ts';
+import { recoverableFrom } from './old-formats.ts';
 import { byAge, newestBefore } from './retention.ts';
 import type { BackupStore } from './stores/store.ts';
 import { ACCEPTED } from './stores/store.ts';
@@ -92,7 +93,7 @@ async function baseFor(
 ) {
   const newest = newestOf(backups, moment);
   // An older backup must at least reach the data of the newest.
-  const wanted = moment ?? newest?.status.endedAt ?? newest?.status.holdsUntil;
+  const wanted = moment ?? (newest && recoverableFrom(newest));
   const own = backups.flatMap((backup) =>
     reaches.filter(({ base, from }) => base === backup && !isLater(from, wanted)),
   );
@@ -110,10 +111,10 @@ async function newestAfterMigration(
   clusterOf: ClusterOf,
 ): Promise<string> {
   const { name, namespace } = found.metadata;
-  const isLaterHere = ({ metadata, status }: Backup): boolean =>
-    metadata.namespace === namespace &&
-    isLater(status.holdsUntil, found.status.holdsUntil) &&
-    (moment === undefined || !isLater(status.endedAt ?? status.holdsUntil, moment));
+  const isLaterHere = (backup: Backup): boolean =>
+    backup.metadata.namespace === namespace &&
+    isLater(backup.status.holdsUntil, found.status.holdsUntil) &&
+    (moment === undefined || !isLater(recoverableFrom(backup), moment));
   for (const successor of await successorsOf(store, found))
     if ((await backupsIn(store, successor)).some(({ backup }) => isLaterHere(backup)))
       return nameOf(store, successor, moment, { ...choice, sourceNamespace: namespace }, clusterOf);
@@ -150,10 +151,10 @@ export async function nameOf(
   const followsMigration = !isNamed && !choice.test && choice.history === undefined;
   if (found !== undefined && followsMigration) return newestAfterMigration(store, found, moment, choice, clusterOf);
   if (found !== undefined) return isNamed ? given : found.metadata.name;
-  const { metadata, status } = history.at(-1)!;
+  const oldest = history.at(-1)!;
   throw new OperationError(
     isNamed
       ? `${store.address(given)} has data from after ${moment}. Omit the time from its name, or omit --at.`
-      : `${store.address('')} has no backup of ${given} from before ${moment}: the oldest is ${metadata.name}, with data until ${status.endedAt ?? status.holdsUntil}.`,
+      : `${store.address('')} has no backup of ${given} from before ${moment}: the oldest is ${oldest.metadata.name}, with data until ${recoverableFrom(oldest)}.`,
   );
 }

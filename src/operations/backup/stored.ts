@@ -6,19 +6,10 @@ import type { Measured } from '../workload/transfer/receipt.ts';
 import { decrypt, payloadKeyOf } from './age/decrypt.ts';
 import { type Identity, readKeys } from './age/keys.ts';
 import { decompressed } from './compression.ts';
-import {
-  asBackup,
-  compressionOf,
-  dataFilesOf,
-  dataOf,
-  describedIn,
-  formatVersionOf,
-  isReadable,
-  snapshotsOf,
-  storedName,
-} from './description.ts';
+import { asBackup, dataFilesOf, dataOf, describedIn, isReadable, snapshotsOf, storedName } from './description.ts';
 import { formatDocuments, readDocuments } from './documents.ts';
 import { type Backup, type StoredFile, type TestStatus, withoutObjects } from './format.ts';
+import { formatVersionOf } from './old-formats.ts';
 import { withOutlines } from './secret-outlines.ts';
 import { type BackupStore, DESCRIPTION } from './stores/store.ts';
 
@@ -105,7 +96,8 @@ async function manifestsOf(store: BackupStore, name: string, readable: Backup, i
 
 function filesOf(store: BackupStore, name: string, backup: Backup) {
   type Wanted = Omit<StoredFile, 'source'>;
-  const [address, verified] = [store.address(name), new Set<string>()];
+  const address = store.address(name);
+  const verified = new Set<string>();
   const nameOf = ({ file }: Wanted): string => storedName(backup, file);
   const unreadable = (wanted: Wanted, cause: unknown): never => {
     throw new OperationError(`${address}: ${nameOf(wanted)} cannot be read: ${(cause as Error).message}`, { cause });
@@ -161,7 +153,7 @@ export async function openBackup(store: BackupStore, name: string, keyFile: stri
       keyOf: (header) => payloadKeyOf(header, identities ?? []),
       ...(store.digest && { checkInStore }),
       ...(await manifestsOf(store, name, readable, identities)),
-      data: (file) => decompressed(decrypted(file), compressionOf(readable)),
+      data: (file) => decompressed(decrypted(file), readable.spec.compression),
       async recordTest(status) {
         // Do not recreate the description of a backup that was deleted during the test.
         if (!(await store.list(name)).get(name)?.includes(DESCRIPTION))

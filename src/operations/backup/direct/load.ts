@@ -2,7 +2,7 @@
 import { type Context, failedTo } from '../../base/context.ts';
 import { type Measured, mismatch } from '../../workload/transfer/receipt.ts';
 import { CommandFailed } from '../../workload/transfer/transfer.ts';
-import { compressionOf, storedName } from '../description.ts';
+import { storedName } from '../description.ts';
 import type { StoredFile } from '../format.ts';
 import { CorruptBackup, type StoredBackup } from '../stored.ts';
 import { type Defer, isWorthAHelper, tryDirectly, whyNotDirect } from './choose.ts';
@@ -10,7 +10,7 @@ import { Helpers } from './helpers.ts';
 import type { Agent } from './launch.ts';
 import { connect, type Invocation } from './piped.ts';
 
-/** `source` has the length and checksum before compression, which backup format 1 did not record. */
+/** `source` has the length and checksum before compression, if they were recorded. */
 export interface Input {
   readonly of: StoredBackup;
   readonly file: Omit<StoredFile, 'source'> & { readonly source?: Measured | undefined };
@@ -72,7 +72,7 @@ async function prepare(context: Context, invocation: Invocation, inputs: readonl
       .run(async () => {
         for (const [index, input] of inputs.entries()) {
           const { of, file } = input;
-          const form = { compression: compressionOf(of.backup), isEncrypted: isEncrypted(input) };
+          const form = { compression: of.backup.spec.compression, isEncrypted: isEncrypted(input) };
           const wrong = await agent.call('load', { ...file, ...form, index, source: file.source });
           if (wrong !== null) throw new CorruptBackup(of.address, `${nameOf(input)}: ${wrong}`);
           of.verified.add(file.file);

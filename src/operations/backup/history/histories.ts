@@ -5,6 +5,7 @@ import type { RecoveryWindow } from '../../base/backup-schedule.ts';
 import { backupsIn, hasItsSize } from '../catalog.ts';
 import { isReadable } from '../description.ts';
 import type { Backup } from '../format.ts';
+import { recoverableFrom } from '../old-formats.ts';
 import { byAge } from '../retention.ts';
 import type { BackupStore } from '../stores/store.ts';
 import { backupsByKey } from './keys.ts';
@@ -117,10 +118,10 @@ export async function historiesOf(
     const newest = own[0]!;
     const { cluster, statefulSet: name } = newest.spec;
     const identity = newest.status.contents?.identity;
-    const [verifiedLog] = own.flatMap(
-      ({ status: { holdsUntil, endedAt: from = holdsUntil, logVerifiedUntil: until } }) =>
-        until ? { from, until } : [],
-    );
+    const [verifiedLog] = own.flatMap((each) => {
+      const until = each.status.logVerifiedUntil;
+      return until ? { from: recoverableFrom(each), until } : [];
+    });
     const { namespace } = newest.metadata;
     const replacedAt = replacementOf(takeovers, newest.spec.uid)?.time;
     const keys = backupsByKey(own);

@@ -3,16 +3,17 @@
 import { sha256Hex } from '../../../base/hash.ts';
 import { deepEqual } from '../../../base/json.ts';
 import type { Backup } from '../format.ts';
+import { recipientsOf } from '../old-formats.ts';
 
-/** The IDs of the keys that open something. `unknown` stands for those of an earlier release, which recorded none. */
+/** The IDs of the keys that open something. */
 export type KeySet = readonly string[] | 'unknown' | 'unencrypted';
 
 /** A public key is not stored, because it would let anyone who can write to the store forge a backup. */
 export const keyIdsOf = (recipients: readonly Buffer[]): readonly string[] =>
   [...new Set(recipients.map((each) => sha256Hex(each.toString('hex')).slice(0, 8)))].sort();
 
-export const keysOf = ({ spec }: Backup): KeySet =>
-  spec.encryption === undefined ? 'unencrypted' : (spec.keyIds ?? 'unknown');
+export const keysOf = (backup: Backup): KeySet =>
+  backup.spec.encryption === undefined ? 'unencrypted' : recipientsOf(backup);
 
 export const hasKeys = (backup: Backup, recipients: readonly Buffer[] | null): boolean =>
   deepEqual(keysOf(backup), recipients === null ? 'unencrypted' : keyIdsOf(recipients));
@@ -26,7 +27,7 @@ export function commonKeys(a: KeySet, b: KeySet): KeySet | undefined {
 }
 
 export function backupsByKey(backups: readonly Backup[]) {
-  const idsOf = ({ spec }: Backup): readonly string[] => (spec.encryption ? (spec.keyIds ?? ['unknown']) : []);
+  const idsOf = (backup: Backup): readonly string[] => (backup.spec.encryption ? [recipientsOf(backup)].flat() : []);
   return [...new Set(backups.flatMap(idsOf))].map((id) => ({
     id,
     backups: backups.filter((each) => idsOf(each).includes(id)).map(({ metadata }) => metadata.name),

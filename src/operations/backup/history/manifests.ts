@@ -7,6 +7,7 @@ import { largest } from '../../workload/claims.ts';
 import { isDeployment, isWorkload } from '../../workload/workload.ts';
 import type { Backup } from '../format.ts';
 import { manifestsFor } from '../manifests.ts';
+import { recoverableFrom } from '../old-formats.ts';
 import type { Source } from '../source.ts';
 import type { StoredBackup } from '../stored.ts';
 import { type Destination, encrypts } from '../write.ts';
@@ -57,7 +58,8 @@ function layoutOf({ status }: Backup, workload: KubeObject): string {
 
 /** Whether the workload in a piece can load the base. A log driver's base is loaded only by the version that wrote it. */
 function canLoad(base: Saved, { backup: { status }, manifests }: Saved): boolean {
-  const [before, now] = [base.manifests.find(isWorkload), manifests.find(isWorkload)];
+  const before = base.manifests.find(isWorkload);
+  const now = manifests.find(isWorkload);
   const { format, version, log } = base.backup.status;
   if (before === undefined || now === undefined || status.format !== format) return false;
   if (log?.cursors !== undefined && status.version !== version) return false;
@@ -74,7 +76,7 @@ export function withManifestsAt<T extends Saved>(base: T, pieces: readonly Saved
   const { spec, status } = base.backup;
   if (base.isEdited || (spec.encryption ?? status.manifestsSha256) === undefined) return base;
   const inTime = pieces.filter(({ backup: { status: own }, isEdited }) => {
-    return !isEdited && isLater(own.holdsUntil, status.endedAt ?? status.holdsUntil) && !isLater(own.holdsUntil, until);
+    return !isEdited && isLater(own.holdsUntil, recoverableFrom(base.backup)) && !isLater(own.holdsUntil, until);
   });
   const whole = inTime.findLast((each) => canLoad(base, each))?.manifests ?? base.manifests;
   // A kind that a piece lacks altogether may have been unreadable for it.

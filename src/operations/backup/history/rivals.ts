@@ -92,7 +92,7 @@ export class Histories {
    * The rivals in other clusters, except for the database that `own` was restored from after its end. Without a takeover,
    * the store cannot tell a rehearsal from a replacement, so the latest data says nothing about which one clients used.
    */
-  twinsOf(own: History): readonly History[] {
+  remoteRivalsOf(own: History): readonly History[] {
     const [newest] = own as [Backup];
     const isSource = (other: History): boolean =>
       this.originOf(other) === this.originOf(own) && this.endOf(other) < parseTime(this.#restoredAt(newest));

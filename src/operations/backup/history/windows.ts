@@ -4,6 +4,7 @@ import { parseTime } from '../../../base/time.ts';
 import type { RecoveryWindow } from '../../base/backup-schedule.ts';
 import { continues, fits, follows, isAfter, type LogPlace, type LogSpan, startOf } from '../../databases/log/span.ts';
 import type { Backup } from '../format.ts';
+import { recoverableFrom } from '../old-formats.ts';
 import type { KeySet } from './keys.ts';
 import { commonKeys, keysOf } from './keys.ts';
 import type { Link } from './links.ts';
@@ -41,6 +42,7 @@ export interface Gap {
 
 export const isLater = (a: string | undefined, b: string | undefined): boolean => parseTime(a) > parseTime(b);
 export const hasLength = ({ from, until }: RecoveryWindow): boolean => isLater(until, from);
+const byStart = (a: Pick<Gap, 'from'>, b: Pick<Gap, 'from'>): number => parseTime(a.from) - parseTime(b.from);
 
 /** What a replay of this piece onto this backup would not reproduce. */
 export const unreplayableFrom = (base: Backup, { unreplayable }: Backup['status']): readonly string[] =>
@@ -50,24 +52,30 @@ export const unreplayableFrom = (base: Backup, { unreplayable }: Backup['status'
 const discards = (piece: LogSpan, reached: LogPlace, stored: readonly LogPlace[]): boolean =>
   stored.some((each) => reached.term <= each.term && each.term < piece.term && !follows(each, piece));
 
+/** Follows the log from a backup, as far as it can be replayed. `backups` are the ends of all backups of that log. */
 function reachOf(base: Backup, links: readonly Link[], backups: readonly LogPlace[]): Reach {
-  const { log: span, holdsUntil, endedAt: from = holdsUntil } = base.status;
+  const { log: span, holdsUntil } = base.status;
+  const from = recoverableFrom(base);
+  const failovers: RecoveryWindow[] = [];
+  if (span === undefined) return { base, from, until: holdsUntil, reason: 'NotShipped', failovers };
   let until = holdsUntil;
   let reached: LogPlace | undefined;
   let keys: KeySet | undefined = keysOf(base);
-  const failovers: RecoveryWindow[] = [];
-  for (const piece of links.filter((each) => span && isAfter(each, startOf(span)))) {
+  for (const piece of links.filter((each) => isAfter(each, startOf(span)))) {
     const { status } = piece;
     const ends = (reason: GapReason): Reach => ({ base, from, until, reason, piece, failovers });
     if (typeof status === 'string') return ends(status === 'damaged' ? 'Damaged' : 'Unread');
-    const [own, log] = [span!, status.log!];
-    if (!(reached && piece.isChained) && !continues(reached ?? startOf(own), log)) return ends('Missing');
-    if (isAfter(log, own) && !fits(own, log)) return ends('Missing');
+    const log = status.log!;
+    const isContiguous = (reached !== undefined && piece.isChained) || continues(reached ?? startOf(span), log);
+    const endsAfterBase = isAfter(log, span);
+    const isOnOtherBranch = endsAfterBase && !fits(span, log);
+    if (!isContiguous || isOnOtherBranch) return ends('Missing');
     if (unreplayableFrom(base, status).length > 0) return ends('Unreplayable');
     keys = commonKeys(keys, piece.keys ?? keys);
     if (keys === undefined) return ends('OtherKey');
-    if (discards(log, reached ?? own, [reached ?? own, ...backups])) failovers.push({ from: until, until: log.time });
-    if (isAfter(log, own)) until = log.time;
+    const previous = reached ?? span;
+    if (discards(log, previous, [previous, ...backups])) failovers.push({ from: until, until: log.time });
+    if (endsAfterBase) until = log.time;
     reached = log;
   }
   return { base, from, until, reason: 'NotShipped', failovers };
@@ -93,7 +101,7 @@ export const earliest = (...times: readonly string[]): string => times.reduce((a
 
 /** The periods around failovers that cannot be recovered, oldest first. A backup of the new leader ends one early. */
 function failoversIn(reaches: readonly Reach[]): readonly RecoveryWindow[] {
-  const all = reaches.flatMap(({ failovers = [] }) => failovers).sort((a, b) => parseTime(a.from) - parseTime(b.from));
+  const all = reaches.flatMap(({ failovers = [] }) => failovers).sort(byStart);
   return all.map(({ from, until }) => {
     const isPast = (reach: Reach): boolean =>
       hasLength(reach) && isLater(reach.from, from) && !reach.failovers?.some((each) => each.until === until);
@@ -101,20 +109,29 @@ function failoversIn(reaches: readonly Reach[]): readonly RecoveryWindow[] {
   });
 }
 
-/** Joins overlapping reaches. The time after the last window is a gap only if shipping cannot close it. */
-export function windowsOf(reaches: readonly Reach[]): { windows: RecoveryWindow[]; gaps: Gap[] } {
+/** Joins overlapping reaches, oldest first. Each result has the reason of the reach that ends it. */
+function merged(reaches: readonly Reach[]): readonly Reach[] {
   const joined: Reach[] = [];
   const known = reaches.filter((each) => hasLength(each) || each.reason !== 'NotShipped');
-  for (const reach of known.sort((a, b) => parseTime(a.from) - parseTime(b.from))) {
+  for (const reach of known.sort(byStart)) {
     const last = joined.at(-1);
-    if (last !== undefined && !(hasLength(reach) && isLater(reach.until, last.until))) continue;
-    if (last === undefined || isLater(reach.from, last.until)) joined.push(reach);
-    else joined[joined.length - 1] = { ...reach, from: last.from };
+    const addsTime = last === undefined || (hasLength(reach) && isLater(reach.until, last.until));
+    if (!addsTime) continue;
+    const overlaps = last !== undefined && !isLater(reach.from, last.until);
+    if (overlaps) joined[joined.length - 1] = { ...reach, from: last.from };
+    else joined.push(reach);
   }
+  return joined;
+}
+
+/** The time after the last window is a gap only if shipping cannot close it. */
+export function windowsOf(reaches: readonly Reach[]): { windows: RecoveryWindow[]; gaps: Gap[] } {
+  const joined = merged(reaches);
   let windows = joined.filter(hasLength).map(({ from, until }) => ({ from, until }));
   const gaps = joined.flatMap(({ until: from, reason }, index): Gap[] => {
     const until = joined[index + 1]?.from;
-    return until === undefined && reason === 'NotShipped' ? [] : [{ from, ...(until && { until }), reason }];
+    const isStillShipping = until === undefined && reason === 'NotShipped';
+    return isStillShipping ? [] : [{ from, ...(until && { until }), reason }];
   });
   for (const { from, until } of failoversIn(reaches)) {
     const cut = windows.find((each) => isLater(each.until, from) && isLater(until, each.from));
@@ -126,5 +143,5 @@ export function windowsOf(reaches: readonly Reach[]): { windows: RecoveryWindow[
     windows = windows.flatMap((each) => (each === cut ? rest.filter(hasLength) : each));
     gaps.push({ from, until, reason: 'Failover' });
   }
-  return { windows, gaps: gaps.sort((a, b) => parseTime(a.from) - parseTime(b.from)) };
+  return { windows, gaps: gaps.sort(byStart) };
 }

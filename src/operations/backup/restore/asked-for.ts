@@ -5,6 +5,7 @@ import { refuseUnlessAccepted } from '../../custody/risks.ts';
 import { isLater } from '../history/windows.ts';
 import { isPartner } from '../joint.ts';
 import { piecesOfLog } from '../log-pieces.ts';
+import { recoverableFrom } from '../old-formats.ts';
 import { isFromFuture } from '../retention.ts';
 import type { StoredBackup } from '../stored.ts';
 import { leaderChangeIn } from '../stored-log.ts';
@@ -17,8 +18,8 @@ const LOG_FOLLOWS =
 const NO_DOUBTS: Doubts = { shortfalls: [], alternatives: [], loss: undefined };
 
 function whyTimeIsMissed({ stored: { backup, address }, at, savesLog }: Request, pieces: readonly StoredBackup[]) {
-  const { holdsUntil, endedAt = holdsUntil } = backup.status;
-  if (pieces.length > 0 || savesLog || !isLater(at, endedAt)) return undefined;
+  const { holdsUntil } = backup.status;
+  if (pieces.length > 0 || savesLog || !isLater(at, recoverableFrom(backup))) return undefined;
   return `no log reaches ${at}, so the data would end at ${holdsUntil}. For that data: perdure restore ${shellQuote(address)}`;
 }
 

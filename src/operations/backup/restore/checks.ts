@@ -6,6 +6,7 @@ import { type Member, rowsOf } from '../../workload/transfer/member.ts';
 import { CommandFailed } from '../../workload/transfer/transfer.ts';
 import type { Backup, Contents, Counted } from '../format.ts';
 import { isPartner } from '../joint.ts';
+import { whyNoContents } from '../old-formats.ts';
 import { outcomeOfError } from '../proof/check-errors.ts';
 import { allowingDeletions, compareContents, compareReadings, countedIn, type Outcome } from '../proof/contents.ts';
 import { DURABLE_WRITE, outcomeOfWrite, outcomeWithoutWrite } from '../proof/durable-write.ts';
@@ -191,7 +192,7 @@ async function contents(run: DatabaseRun, member: Member): Promise<Outcome> {
   const restored = (recorded?.objects !== undefined || promised.length > 0) && (await count(run, member, recorded));
   if (restored) return compared(promised, restored);
   if (read === undefined) return skipped(recorded?.unknown ?? 'the backup records no contents');
-  if (recorded?.read === undefined) return skipped(recorded?.unknown ?? 'a backup of format 1 records no contents');
+  if (recorded?.read === undefined) return skipped(whyNoContents(stored.backup));
   const reading = await member.run(read);
   run.found.bytesRead = reading.bytes;
   return judged(compareReadings(recorded.read, reading), reading.bytes, recorded.read[0]?.bytes ?? 0);

@@ -6,6 +6,7 @@ import { snapshotsOf } from '../description.ts';
 import { type Input, mayLoadDirectly } from '../direct/load.ts';
 import { isLater } from '../history/windows.ts';
 import { isPartner } from '../joint.ts';
+import { hasSourceChecksum, NO_SOURCE_CHECKSUM } from '../old-formats.ts';
 import type { CorruptBackup, StoredBackup } from '../stored.ts';
 import { dataIn } from './input.ts';
 import type { Run } from './run.ts';
@@ -59,7 +60,7 @@ export async function checkChecksums(run: Run): Promise<void> {
   }
   const restored = [backup.status.databaseFiles, ...target.volumes.map(({ saved }) => saved.restic)].filter(Boolean);
   if (files.length + restored.length === 0) return;
-  const unproven = [stored, ...pieces].some((each) => each.backup.status.source === undefined);
+  const unproven = [stored, ...pieces].some((each) => !hasSourceChecksum(each.backup));
   const details = [
     ...(files.length > 0 ? [`${total} bytes match the SHA-256 that was recorded`] : []),
     ...(restored.length > 0
@@ -70,9 +71,7 @@ export async function checkChecksums(run: Run): Promise<void> {
     name: 'checksum',
     proves: 'bytes',
     result: unproven ? 'unknown' : 'passed',
-    detail: unproven
-      ? 'unchanged since it was stored, but format 1 has no checksum from the source'
-      : details.join('; '),
+    detail: unproven ? `unchanged since it was stored, but ${NO_SOURCE_CHECKSUM}` : details.join('; '),
   });
 }
 

@@ -140,7 +140,8 @@ function templateDifferences(...sets: readonly [StatefulSet, StatefulSet]): read
   const a = sets[0].spec.template.spec;
   const b = sets[1].spec.template.spec;
   const ofContainers = [...new Set([...a.containers, ...b.containers].map(({ name }) => name))].flatMap((name) => {
-    const [one, other] = [a, b].map(({ containers }) => containers.find((each) => each.name === name));
+    const one = a.containers.find((each) => each.name === name);
+    const other = b.containers.find((each) => each.name === name);
     if (one === undefined || other === undefined) return `container ${name}`;
     return differingKeys(one, other).flatMap((key) => (key === 'image' ? [] : `${name}.${key}`));
   });
@@ -227,7 +228,8 @@ export async function checkInPlace(
     isLeftOver,
   );
   if (current !== null || claims.length > 0) await checkAccepted(context, target);
-  const [now, then] = [current === null ? target.set : typed(current), target.set].map(shapeOf);
+  const now = shapeOf(current === null ? target.set : typed(current));
+  const then = shapeOf(target.set);
   if (now !== then && current?.spec.replicas !== 0)
     context.warn('next-step', `${referenceTo(target.set)} has ${now}, and will have the backup's ${then}`);
   const reverted = current === null ? [] : templateDifferences(typed(current), withCredentials(target, typed(current)));

@@ -3,7 +3,7 @@ import { DECOMPRESS, supports } from '../../workload/transfer/filters.ts';
 import type { Member } from '../../workload/transfer/member.ts';
 import { withProgress } from '../../workload/transfer/progress.ts';
 import type { Streams } from '../../workload/transfer/transfer.ts';
-import { compressionOf, dataOf } from '../description.ts';
+import { dataOf } from '../description.ts';
 import { type Input, loadDirectly } from '../direct/load.ts';
 import type { Invocation } from '../direct/piped.ts';
 import type { StoredBackup } from '../stored.ts';
@@ -18,7 +18,7 @@ async function inputFor(
   { of: stored, file }: Input,
 ): Promise<Streams> {
   const { source, bytes } = file;
-  const method = compressionOf(stored.backup);
+  const method = stored.backup.spec.compression;
   // Decompressing in the container sends less data, but the container's gzip is slower than the local zlib. A gzipped
   // file is therefore sent compressed only if that at least halves the transfer.
   const isFaster = source !== undefined && (method === 'zstd' || bytes < source.bytes / 2);

@@ -17,6 +17,7 @@ import { keyIdsOf } from '../history/keys.ts';
 import { isLater } from '../history/windows.ts';
 import { piecesOfLog } from '../log-pieces.ts';
 import { checkReach } from '../log-reach.ts';
+import { recipientsOf } from '../old-formats.ts';
 import type { StoredBackup } from '../stored.ts';
 import { findFor, type Request } from './request.ts';
 
@@ -58,11 +59,13 @@ export async function sourceOfRest(context: Context, request: Request): Promise<
 async function checkKeys({ store, backup }: StoredBackup, keyFile: string): Promise<void> {
   const given = keyIdsOf(readKeys(keyFile).recipients);
   const [newest = backup] = await backupsOfSet(store, backup.spec);
-  if (newest.spec.keyIds?.some((each) => !given.includes(each)))
+  const recorded = recipientsOf(newest);
+  if (recorded !== 'unknown') {
+    if (recorded.every((each) => given.includes(each))) return;
     throw new Error(
-      `${newest.metadata.name} is encrypted for ${counted(newest.spec.keyIds.length, 'key')}. Add the other public keys to ${keyFile}`,
+      `${newest.metadata.name} is encrypted for ${counted(recorded.length, 'key')}. Add the other public keys to ${keyFile}`,
     );
-  if (newest.spec.keyIds !== undefined) return;
+  }
   const [header = ''] = (await readText(store.read(backup.metadata.name, 'manifests.yaml.age'))).split('\n---');
   const count = header.split('\n-> X25519 ').length - 1;
   if (readKeys(keyFile).recipients.length < count)

@@ -15,6 +15,7 @@ import { accepting } from '../../custody/risks.ts';
 import type { Omission } from '../../workload/survey.ts';
 import { sourceBytesOf } from '../format.ts';
 import { isPartner } from '../joint.ts';
+import { omissionsOf } from '../old-formats.ts';
 import { Records } from '../records.ts';
 import { whileReading } from '../retention/markers.ts';
 import { savedSchedules } from '../saved-schedules.ts';
@@ -32,7 +33,7 @@ import { type Plan, planOf } from './plan.ts';
 import { LogCutShort } from './recover.ts';
 import { type Request, type RestoreOptions, requestOf } from './request.ts';
 import { SAVE_LOG, sourceOfRest, withRestOfLog } from './rest-of-log.ts';
-import { applicationResult, omissionsOf, type RestoreResult } from './result.ts';
+import { applicationResult, type RestoreResult } from './result.ts';
 import { checkCanSave } from './safety-copy.ts';
 import { resumeBackups } from './schedules.ts';
 

@@ -4,6 +4,7 @@ import { isOfLiveFiles } from '../../base/verified.ts';
 import type { Omission } from '../../workload/survey.ts';
 import { referenceTo } from '../../workload/workload.ts';
 import { type Backup, type Consistency, scopeOf } from '../format.ts';
+import { omissionsOf } from '../old-formats.ts';
 import { type Evidence, evidenceOf, verifies, weakestEvidence } from '../proof/evidence.ts';
 import { lacksRows } from '../volatile-rows.ts';
 import { type Check, LOG_CONTENTS } from './checks.ts';
@@ -60,11 +61,6 @@ export interface RestoreResult {
   readonly warnings: readonly string[];
   readonly transfers?: readonly TransferPath[];
 }
-
-export const omissionsOf = ({ status }: Backup): readonly Omission[] =>
-  status.inventory?.notSaved ?? [
-    { name: "anything but the database's own backup", reason: 'unknown: a backup of format 1 has no inventory' },
-  ];
 
 function withOmissions(backup: Backup, missing: readonly Omission[] = []): Backup {
   const { inventory } = backup.status;
@@ -132,7 +128,7 @@ function summaryOf({
   const seconds = Math.round(rtoSeconds);
   const before = at === undefined || at === holdsUntil ? '' : `${humanDuration(rpoSeconds * 1000)} before ${at} and `;
   const age = `${before}${humanDuration(secondsTo(startedAt) * 1000)} before the restore began${at === undefined ? ' (RPO)' : ''}`;
-  const consistency = CONSISTENCY[backup.status.consistency ?? 'application-consistent'];
+  const consistency = backup.status.consistency ? CONSISTENCY[backup.status.consistency] : '';
   const holds = `${scope}${consistency} until ${holdsUntil}, ${age}`;
   // A test is about the backup, and any other restore about the workload.
   const who = mode.servesClients ? subject : `${verdict}: it`;

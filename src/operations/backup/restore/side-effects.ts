@@ -58,10 +58,8 @@ export function checkOtherServers({ status }: Backup): void {
 export async function warnOfSideEffects(context: Context, target: Target, backup: Backup): Promise<void> {
   const set = await currentOf(context, target);
   if (set === null) return;
-  const [source, replaced] = [
-    `${backup.metadata.namespace}/${backup.spec.statefulSet}`,
-    `${target.namespace}/${nameOf(set)}`,
-  ];
+  const source = `${backup.metadata.namespace}/${backup.spec.statefulSet}`;
+  const replaced = `${target.namespace}/${nameOf(set)}`;
   if (source !== replaced) context.note(`this is a backup of ${source}, but it replaces the data of ${replaced}`);
   const changed = await changedObjects(context, target);
   const names = changed.map((each) => `${each.kind} ${nameOf(each)}`);

@@ -22,6 +22,7 @@ import { withoutClaimMetadata } from '../../claim-metadata.ts';
 import { withoutManagers } from '../../field-managers.ts';
 import type { Backup } from '../../format.ts';
 import { policyOf } from '../../joint.ts';
+import { mayBeOfClaims } from '../../old-formats.ts';
 import { withoutSchedules } from '../../saved-schedules.ts';
 import { hasValues, isSecret } from '../../secret-outlines.ts';
 import type { StoredBackup } from '../../stored.ts';
@@ -125,9 +126,8 @@ async function underName(
  * Whether the restore goes to the place where the backup was taken. Claim UIDs are compared, because another cluster
  * can have a namespace with the same name.
  */
-async function isAtSource(context: Context, { metadata, status }: Backup, namespace: string): Promise<boolean> {
-  if (namespace !== metadata.namespace) return false;
-  const uids = Object.values(status.inventory?.claimUids ?? {});
+async function isAtSource(context: Context, backup: Backup, namespace: string): Promise<boolean> {
+  if (namespace !== backup.metadata.namespace) return false;
   // A volume swap deletes and recreates each claim, and in between the claim exists only in the swap's record. So
   // search those records as well as the live claims.
   const recorded = (await setsIn(context, namespace).catch(unlessForbidden)) ?? [];
@@ -135,7 +135,7 @@ async function isAtSource(context: Context, { metadata, status }: Backup, namesp
     ...(await claimsIn(context, namespace)),
     ...recorded.flatMap(({ bindings }) => bindings.map(({ claim }) => claim)),
   ];
-  return uids.length === 0 || claims.flatMap(uidsOf).some((uid) => uids.includes(uid));
+  return mayBeOfClaims(backup, claims.flatMap(uidsOf));
 }
 
 function canRestore(commands: BackupMethod | undefined, { replayed }: Choices): boolean {
