@@ -13,7 +13,7 @@ session.getDatabase("test").c.insertOne({ private: 1 }); db.c.drop()`;
 
 export const mongodb: Server = {
   images: subject.install,
-  install: single(subject.image, START, async (db) => {
+  install: single(subject.image, 27017, START, async (db) => {
     await retry('it listens', () => sh(db, ': </dev/tcp/127.0.0.1/27017'));
     await run(db, 'rs.initiate(); while (!db.hello().isWritablePrimary) sleep(200); db.c.insertOne({})');
   }),

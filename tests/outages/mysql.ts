@@ -50,6 +50,7 @@ export const mariadb: Server = {
   images: () => [mariadbImage()],
   install: single(
     'mariadb:10.11.19',
+    3306,
     `mariadb-install-db ${FILES} --auth-root-authentication-method=normal --skip-test-db >/dev/null\nmariadbd ${OPTIONS}`,
     prepare,
   ),
@@ -58,6 +59,11 @@ export const mariadb: Server = {
 
 export const mysql: Server = {
   images: () => [mysqlImage('9.6.0')],
-  install: single('mysql:9.6.0', `mysqld ${FILES} --initialize-insecure\nmysqld ${OPTIONS} --mysqlx=OFF`, prepare),
+  install: single(
+    'mysql:9.6.0',
+    3306,
+    `mysqld ${FILES} --initialize-insecure\nmysqld ${OPTIONS} --mysqlx=OFF`,
+    prepare,
+  ),
   ...common('ALTER INSTANCE RELOAD TLS', /user root, Sleep/),
 };

@@ -1,12 +1,11 @@
 // Provokes outages on real servers, and expects `perdure why` to name each. See tests/README.md.
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { HttpClient } from '../../src/client/http.ts';
-import { NAMESPACES, STORAGE_CLASSES } from '../../src/client/resources.ts';
-import { type Cluster, imagesFile, kubectl, startCluster } from '../rig/cluster.ts';
-import { connect, type Database } from '../rig/database.ts';
+import { describe, expect, it } from 'vitest';
+import { NAMESPACES } from '../../src/client/resources.ts';
+import { kubectl } from '../rig/cluster.ts';
+import type { Database } from '../rig/database.ts';
 import { retry } from '../rig/waiting.ts';
+import { sharedCluster } from '../troubles/cluster.ts';
 import { codesOf } from '../troubles/diagnosis.ts';
-import { storageClassOf } from '../troubles/manifests.ts';
 import { Stage } from '../troubles/stage.ts';
 import { type Provocation, sh } from './server.ts';
 import { SERVERS } from './servers.ts';
@@ -53,19 +52,11 @@ async function names(db: Database, [code, cause, says = /^/]: Provocation, befor
 }
 
 describe.skipIf(!kubectl || process.getuid() !== 0)('outages of', () => {
-  let cluster: Cluster;
-  let api: HttpClient;
-  beforeAll(async () => {
-    const images = Object.values(SERVERS).flatMap((server) => server.images());
-    cluster = await startCluster({ images: imagesFile('outages', images.filter(Boolean)) });
-    api = await connect(cluster);
-    await api.create(STORAGE_CLASSES, storageClassOf(cluster, true));
-  });
-  afterAll(() => cluster?.remove());
+  const shared = sharedCluster('outages', () => Object.values(SERVERS).flatMap((server) => server.images()));
 
   for (const [name, { images, install, load, provocations }] of Object.entries(SERVERS))
     it.skipIf(images().includes(null)).concurrent(name, async () => {
-      const db = await install(cluster, api, name);
+      const db = await install(shared.cluster, shared.api, name);
       const failed: string[] = [];
       async function attempt(step: string, work: () => Promise<void>): Promise<void> {
         if (!SELECTED.test(`${name}/${step}`)) return;
@@ -82,7 +73,7 @@ describe.skipIf(!kubectl || process.getuid() !== 0)('outages of', () => {
       const before = new Set<string>();
       for (const [step, provocation] of Object.entries(provocations))
         await attempt(step, () => names(db, provocation, before));
-      await (db instanceof Stage ? db.remove() : api.delete(NAMESPACES, name));
+      await (db instanceof Stage ? db.remove() : shared.api.delete(NAMESPACES, name));
       expect(failed).toEqual([]);
     });
 });

@@ -18,7 +18,7 @@ create table t as select generate_series(1, 300000) n`;
 
 export const postgresql: Server = {
   images: subject.install,
-  install: single(subject.image, START, async (db) => {
+  install: single(subject.image, 5432, START, async (db) => {
     await retry('it starts', () => sql(db, SEED));
     await sh(db, 'pgbench -h /tmp -U postgres -iq');
   }),

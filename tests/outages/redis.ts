@@ -12,6 +12,7 @@ export const redis: Server = {
   images: subject.install,
   install: single(
     subject.image,
+    6379,
     `redis-server --dir /data --maxclients 30 --tls-port 6380 --tls-cert-file ${PEM} --tls-key-file ${PEM} --tls-auth-clients no`,
     (db) => retry('it starts', () => sh(db, 'redis-cli SET key value')),
   ),

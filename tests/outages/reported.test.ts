@@ -1,23 +1,21 @@
 // Reproduces reported outages on one cluster, and asks `perdure why` once about each. See README.md.
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import type { HttpClient } from '../../src/client/http.ts';
-import { NAMESPACES, STORAGE_CLASSES } from '../../src/client/resources.ts';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { NAMESPACES } from '../../src/client/resources.ts';
 import { PLAIN, printChain } from '../../src/operations/why/index.ts';
-import { type Cluster, imagesFile, kubectl, startCluster } from '../rig/cluster.ts';
-import { connect } from '../rig/database.ts';
+import { kubectl } from '../rig/cluster.ts';
 import { mariadbImage } from '../rig/databases/mysql.ts';
 import { until } from '../rig/waiting.ts';
+import { sharedCluster } from '../troubles/cluster.ts';
 import { etcd } from '../troubles/databases/etcd.ts';
 import { patroni, postgresql } from '../troubles/databases/postgresql.ts';
 import { REDIS_RELEASE } from '../troubles/databases/redis.ts';
-import { storageClassOf } from '../troubles/manifests.ts';
+import { PASSWORD, Scene } from '../troubles/scene.ts';
 import { Stage } from '../troubles/stage.ts';
 import { ETCD_OUTAGES } from './reported/etcd.ts';
 import { APP, changePassword, client, MARIADB, MARIADB_OUTAGES, startWith } from './reported/mariadb.ts';
 import { HEALTHY, METHOD_OUTAGES } from './reported/method.ts';
 import { POSTGRESQL_OUTAGES } from './reported/postgresql.ts';
 import { REDIS_OUTAGES } from './reported/redis.ts';
-import { PASSWORD, Scene } from './reported/scene.ts';
 
 const SELECTED = new RegExp(process.env.PERDURE_OUTAGES ?? '');
 const OUTAGES = { ...POSTGRESQL_OUTAGES, ...REDIS_OUTAGES, ...MARIADB_OUTAGES, ...ETCD_OUTAGES, ...METHOD_OUTAGES };
@@ -35,20 +33,13 @@ async function ask(db: Scene | Stage) {
 }
 
 describe.skipIf(!kubectl || process.getuid() !== 0 || images.includes(null))('why', () => {
-  let cluster: Cluster;
-  let api: HttpClient;
   let count = 0;
-  beforeAll(async () => {
-    cluster = await startCluster({ images: imagesFile('reported', images) });
-    api = await connect(cluster);
-    await api.create(STORAGE_CLASSES, storageClassOf(cluster, true));
-  });
-  afterAll(() => cluster?.remove());
+  const shared = sharedCluster('reported', () => images);
 
   function newScene(): Scene {
     const namespace = `outage-${++count}`;
-    onTestFinished(() => api.delete(NAMESPACES, namespace));
-    return new Scene(cluster, api, namespace);
+    onTestFinished(() => shared.api.delete(NAMESPACES, namespace));
+    return new Scene(shared.cluster, shared.api, namespace);
   }
 
   for (const [name, outage] of Object.entries(OUTAGES))
@@ -80,7 +71,7 @@ describe.skipIf(!kubectl || process.getuid() !== 0 || images.includes(null))('wh
   });
 
   test('Patroni without its RoleBinding', async () => {
-    const db = new Stage(cluster, api, patroni);
+    const db = new Stage(shared.cluster, shared.api, patroni);
     onTestFinished(() => db.remove());
     await db.install();
     const before = await ask(db);

@@ -6,9 +6,8 @@ import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import type { HttpClient } from '../../src/client/http.ts';
 import type { Cluster } from '../rig/cluster.ts';
-import { Database } from '../rig/database.ts';
-import { install } from '../rig/install.ts';
-import { until } from '../rig/waiting.ts';
+import type { Database } from '../rig/database.ts';
+import { Scene } from '../troubles/scene.ts';
 
 type Repair = () => Promise<unknown>;
 /** The reason code that `why` must give, the cause, and a pattern for the findings. The cause may return a `Repair`. */
@@ -77,58 +76,20 @@ export const renew = (db: Database, daysLeft: number) => sh(db, `cat >${PEM}`, c
 
 /** One server, which the last command of `script` starts. It has a certificate in `PEM`, and its PID in /data/pid. */
 export const single =
-  (image: string, script: string, prepare: (db: Database) => Promise<unknown>): Server['install'] =>
+  (image: string, port: number, script: string, prepare: (db: Database) => Promise<unknown>): Server['install'] =>
   async (cluster, api, namespace) => {
-    const db = new Database(cluster, api, { namespace, policy: 'db', set: 'db' });
-    const [metadata, labels] = [{ name: 'db' }, { app: 'db' }];
-    const start = `umask 077; echo "$KEY_PAIR" >${PEM}\n${script} &\necho $! >/data/pid; until [ -e /tmp/exit ]; do sleep 1; done; rm /tmp/exit`;
-    const container = {
-      name: 'db',
+    const db = new Scene(cluster, api, namespace);
+    await db.start({
       image,
-      command: ['bash', '-c', start],
-      env: Object.entries({ KEY_PAIR: certificate(90), PGDATA: '/data/db', HOME: '/tmp' }).map(([name, value]) => ({
-        name,
-        value,
-      })),
-      volumeMounts: Object.entries({ data: '/data', shm: '/dev/shm', settings: '/etc/mysql' }).map(
-        ([name, mountPath]) => ({ name, mountPath }),
-      ),
-    };
-    const pod = {
-      terminationGracePeriodSeconds: 1,
-      securityContext: { runAsUser: 999, runAsGroup: 999, fsGroup: 999 },
-      containers: [container],
-      volumes: [
-        { name: 'shm', emptyDir: { medium: 'Memory', sizeLimit: '8Mi' } },
-        { name: 'settings', emptyDir: {} },
-      ],
-    };
-    const claim = {
-      accessModes: ['ReadWriteOnce'],
-      storageClassName: 'troubles',
-      resources: { requests: { storage: '1Gi' } },
-    };
-    await install(
-      db.kube,
-      [
-        { apiVersion: 'v1', kind: 'Service', metadata, spec: { clusterIP: 'None', selector: labels } },
-        {
-          apiVersion: 'apps/v1',
-          kind: 'StatefulSet',
-          metadata,
-          spec: {
-            serviceName: 'db',
-            selector: { matchLabels: labels },
-            template: { metadata: { labels }, spec: pod },
-            volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: claim }],
-          },
-        },
-      ],
-      { writer: 'a provocation counts the connections and locks, so it starts its own clients' },
-    );
-    await until('the pod is Ready', () => db.isReady('db-0'));
+      port,
+      start: `set +e; umask 077; echo "$KEY_PAIR" >${PEM}\n${script} &\necho $! >/data/pid; until [ -e /tmp/exit ]; do sleep 1; done; rm /tmp/exit`,
+      env: { KEY_PAIR: certificate(90), PGDATA: '/data/db' },
+      // A provocation counts the connections, so the probe opens none.
+      probe: ':',
+      sharedMemory: '8Mi',
+    });
     await prepare(db);
     const spec = { observeSeconds: 600, idleSeconds: 3600, connection: { timeoutSeconds: 90 } };
-    await db.kube.apply({ apiVersion: 'perdure.dev/v1alpha1', kind: 'DataPolicy', metadata, spec });
+    await db.kube.apply({ apiVersion: 'perdure.dev/v1alpha1', kind: 'DataPolicy', metadata: { name: 'db' }, spec });
     return db;
   };

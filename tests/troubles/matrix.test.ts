@@ -1,11 +1,8 @@
 // Puts real databases into trouble, attempts every action, and lets the database's own client judge. See tests/README.md.
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
-import { afterAll, beforeAll, describe, it } from 'vitest';
-import type { HttpClient } from '../../src/client/http.ts';
-import { STORAGE_CLASSES } from '../../src/client/resources.ts';
-import { type Cluster, imagesFile, kubectl, startCluster } from '../rig/cluster.ts';
-import { connect } from '../rig/database.ts';
-import { storageClassOf } from './manifests.ts';
+import { afterAll, describe, it } from 'vitest';
+import { kubectl } from '../rig/cluster.ts';
+import { sharedCluster } from './cluster.ts';
 import { Run } from './run.ts';
 import { selectedActions, selection } from './selection.ts';
 import { Stage } from './stage.ts';
@@ -18,29 +15,18 @@ const selected = selection().map((each) => ({ ...each, images: each.subject.inst
 
 describe.skipIf(!kubectl || process.getuid() !== 0)('databases in trouble', () => {
   const counts = {};
-  let cluster: Cluster;
-  let api: HttpClient;
-  beforeAll(async () => {
-    const entries = selected.flatMap(({ images }) => images).filter(Boolean);
-    cluster = await startCluster({
-      images: imagesFile(`troubles-${selected.map(({ subject }) => subject.name).join('-')}`, entries),
-    });
-    api = await connect(cluster);
-    const fillsDisks = selected.some(({ rows }) => rows.includes('full-disk'));
-    await api.create(STORAGE_CLASSES, storageClassOf(cluster, fillsDisks)).catch((error) => {
-      if (error.status?.reason !== 'AlreadyExists') throw error;
-    });
+  const names = selected.map(({ subject }) => subject.name);
+  const fillsDisks = selected.some(({ rows }) => rows.includes('full-disk'));
+  const shared = sharedCluster(`troubles-${names.join('-')}`, () => selected.flatMap(({ images }) => images), {
+    fillsDisks,
   });
-  afterAll(async () => {
-    console.table(counts);
-    await cluster?.remove();
-  });
+  afterAll(() => console.table(counts));
 
   for (const { subject, rows, images } of selected)
     it.skipIf(images.includes(null)).concurrent(subject.name, async ({ expect }) => {
       const tally = new Tally(subject.name);
       counts[subject.name] = tally.counts;
-      const run = new Run(subject, () => new Stage(cluster, api, subject), tally);
+      const run = new Run(subject, () => new Stage(shared.cluster, shared.api, subject), tally);
       for (const row of rows) {
         const key = `${subject.name} ${row} ${actions}`;
         if (passedBefore.includes(key)) continue;

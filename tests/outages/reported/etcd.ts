@@ -1,5 +1,5 @@
 import { etcd } from '../../troubles/databases/etcd.ts';
-import { ONCE, type Outage, type Server } from './scene.ts';
+import { ONCE, type Outage, type Server } from '../../troubles/scene.ts';
 
 export const etcdOf = (replicas: number, options = '', domain = '.members'): Server => ({
   image: etcd.image,

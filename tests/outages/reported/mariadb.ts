@@ -1,4 +1,4 @@
-import { fromSecret, ONCE, type Outage, PASSWORD, type Scene, type Server, secret } from './scene.ts';
+import { fromSecret, ONCE, type Outage, PASSWORD, type Scene, type Server, secret } from '../../troubles/scene.ts';
 
 const FILES =
   '--no-defaults --datadir=/data/db --innodb-buffer-pool-size=32M --innodb-log-file-size=8M --innodb-use-native-aio=OFF';

@@ -1,11 +1,11 @@
 // Troubles that each part of the method must find, and healthy databases in which it must find nothing.
 import { execFileSync } from 'node:child_process';
 import { PERSISTENT_VOLUMES } from '../../../src/client/resources.ts';
+import { fromSecret, type Outage, PASSWORD, type Scene } from '../../troubles/scene.ts';
 import { etcdOf } from './etcd.ts';
 import { changePassword, client, MARIADB } from './mariadb.ts';
 import { POSTGRESQL, query, sql } from './postgresql.ts';
 import { cli, REDIS } from './redis.ts';
-import { fromSecret, type Outage, PASSWORD, type Scene } from './scene.ts';
 
 export const METHOD_OUTAGES: Record<string, Outage> = {
   'a changed Secret': {

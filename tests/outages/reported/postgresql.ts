@@ -1,4 +1,4 @@
-import { fromSecret, ONCE, type Outage, PASSWORD, type Scene, type Server, secret } from './scene.ts';
+import { fromSecret, ONCE, type Outage, PASSWORD, type Scene, type Server, secret } from '../../troubles/scene.ts';
 
 const RULES = 'host all all all scram-sha-256\nhost replication all all scram-sha-256';
 

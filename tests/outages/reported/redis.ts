@@ -1,5 +1,5 @@
+import { fromSecret, ONCE, type Outage, PASSWORD, type Server } from '../../troubles/scene.ts';
 import { certificate } from '../server.ts';
-import { fromSecret, ONCE, type Outage, PASSWORD, type Server } from './scene.ts';
 
 const startWith = (options: string) => `${ONCE}
 [ $HOSTNAME = db-0 ] || set -- --replicaof db-0.members 6379

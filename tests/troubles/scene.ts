@@ -1,9 +1,9 @@
-// A small StatefulSet `db` in a namespace of its own, with an application beside it.
-import type { Cluster } from '../../rig/cluster.ts';
-import { Database } from '../../rig/database.ts';
-import type { Excuses } from '../../rig/harsh.ts';
-import { install, startClient } from '../../rig/install.ts';
-import { retry, until } from '../../rig/waiting.ts';
+// A small StatefulSet `db` that a test describes, with an application beside it. A `Stage` installs an example instead.
+import type { Cluster } from '../rig/cluster.ts';
+import { Database } from '../rig/database.ts';
+import type { Excuses } from '../rig/harsh.ts';
+import { install, startClient } from '../rig/install.ts';
+import { retry, until } from '../rig/waiting.ts';
 
 export const PASSWORD = 'first-password';
 /** A person is paged only after the application has failed for a while. */
@@ -15,7 +15,10 @@ export interface Server {
   readonly peerPort?: number;
   readonly start: string;
   readonly env: Readonly<Record<string, string | object>>;
+  /** A script. Default: a connection to `port`. */
   readonly probe?: string;
+  /** The size of /dev/shm. */
+  readonly sharedMemory?: string;
   readonly replicas?: number;
   readonly pod?: object;
   readonly excuses?: Excuses;
@@ -45,7 +48,7 @@ const variables = (env: Server['env']) =>
   );
 const USER = { runAsUser: 999, runAsGroup: 999 };
 
-function objectsOf({ image, port, peerPort, start, env, probe, replicas = 1, pod }: Server) {
+function objectsOf({ image, port, peerPort, start, env, probe, sharedMemory, replicas = 1, pod }: Server) {
   const labels = { app: 'db' };
   const ports = [port, peerPort ?? []].flat().map((each) => ({ name: `p${each}`, port: each }));
   const service = (name: string, spec: object) => ({
@@ -68,6 +71,7 @@ function objectsOf({ image, port, peerPort, start, env, probe, replicas = 1, pod
     volumeMounts: [
       { name: 'data', mountPath: '/data' },
       { name: 'settings', mountPath: '/etc/mysql' },
+      ...(sharedMemory ? [{ name: 'shm', mountPath: '/dev/shm' }] : []),
     ],
   };
   const claim = {
@@ -79,7 +83,10 @@ function objectsOf({ image, port, peerPort, start, env, probe, replicas = 1, pod
     terminationGracePeriodSeconds: 2,
     securityContext: { ...USER, fsGroup: 999, fsGroupChangePolicy: 'OnRootMismatch' },
     containers: [container],
-    volumes: [{ name: 'settings', emptyDir: {} }],
+    volumes: [
+      { name: 'settings', emptyDir: {} },
+      ...(sharedMemory ? [{ name: 'shm', emptyDir: { medium: 'Memory', sizeLimit: sharedMemory } }] : []),
+    ],
     ...pod,
   };
   return [
