@@ -178,6 +178,11 @@ export class Oracle {
     if (obstacle) this.fail('dead-end', obstacle);
   }
 
+  /** A command has failed, which began while the data of its killed predecessor served. */
+  rerunFailed(command, { hasGoneBack }) {
+    if (hasGoneBack) this.fail('out-of-service', `a rerun of ${command} took the data out of service that had served`);
+  }
+
   /** A Job's second pod has completed. `served` is what the new data had before it. */
   retried(command, { served, serves }) {
     if (!served.every((write) => serves.includes(write)))

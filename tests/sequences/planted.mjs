@@ -5,6 +5,11 @@ const after = (...parts) => new RegExp(parts.join('.*'));
 const KEEPS = '"(move|resize|restore|upgrade)"';
 
 export const PLANTED = {
+  'rerun-goes-back': bug(
+    'a rerun that fails takes the data out of service that its killed predecessor had started',
+    after('"restore"', '"kill"', '"restore"'),
+    ['backup/restore/execution.ts', 'hasServed || this', 'this.#run.hasAnswered || this'],
+  ),
   'outdated-secret': bug(
     'a restore takes its Secrets from the base, and its data from the log',
     after('hasLog', 'password', 'after-loss'),

@@ -140,6 +140,17 @@ export class Sequence {
     oracle.failedByItself(command, this.#condition());
   }
 
+  /** If the data of an unfinished restore serves, returns a function that judges a failure of the next restore. */
+  #beforeRerun(command, { down }) {
+    const { database, oracle } = this;
+    const isRerun = command === 'restore' && this.unfinished.at(-1)?.step.command === command;
+    if (!isRerun || down !== null || database.serving.data.beganInCommand) return undefined;
+    const firstVolume = () => database.object('core/persistentvolumeclaims', 'data-db-0')?.spec.volumeName;
+    const inService = firstVolume();
+    const older = [...database.volumes.keys()].filter((key) => key !== inService);
+    return () => oracle.rerunFailed(command, { hasGoneBack: older.includes(firstVolume()) });
+  }
+
   async execute(step, call, options = {}) {
     const { scene, oracle, database } = this;
     const { command, fault } = step;
@@ -162,12 +173,14 @@ export class Sequence {
     if (options.accept?.includes('data-loss')) oracle.lossEnded();
     database.hasStaleReader = false;
     const isAlone = !this.isCrowded && !scene.isUserDeleting && this.unfinished.length === 0;
+    const judgeFailure = this.#beforeRerun(command, before);
     const { status, result } = await this.watched(
       process,
       call(options),
       isAlone && leavesControl(fault) && !scene.isMemberHeld(),
     );
     scene.trace?.(`=> ${status}`);
+    if (status === 'failed' && beside.length === 0 && !this.isCrowded) judgeFailure?.();
     if (status !== 'refused' && command in CAUSES) oracle.expect(CAUSES[command]);
     if (command in CAUSES && options.accept?.includes('broken-connections')) await scene.followLabels();
     if (status === 'completed' && command !== 'release' && beside.length === 0 && !this.isCrowded)

@@ -122,7 +122,10 @@ const released = ({ metadata, spec }: KubeObject): ListedVolume => ({
     volume: metadata.name ?? '',
     size: spec.capacity.storage,
   },
-  ...{ storageClass: spec.storageClassName ?? null, owner: null, usage: null, daysUntilFull: null },
+  storageClass: spec.storageClassName ?? null,
+  owner: null,
+  usage: null,
+  daysUntilFull: null,
   state: metadata.annotations?.[POLICY_ANNOTATION] === undefined ? 'Released' : 'Filling',
 });
 
@@ -177,8 +180,13 @@ export async function listVolumes(
             shared: isShared(found, claim as unknown as PersistentVolumeClaim),
           };
     return {
-      ...{ namespace: own, claim: name, volume: spec.volumeName ?? null, storageClass: spec.storageClassName ?? null },
-      ...{ size: capacityOf(claim as PersistentVolumeClaim), state: stateOf(claim, pod, set, keptAs), usage },
+      namespace: own,
+      claim: name,
+      volume: spec.volumeName ?? null,
+      storageClass: spec.storageClassName ?? null,
+      size: capacityOf(claim as PersistentVolumeClaim),
+      state: stateOf(claim, pod, set, keptAs),
+      usage,
       owner: keptAs ?? (set && `sts/${nameOf(set)}`) ?? stores.get(key) ?? (pod && ownerOf(pod)) ?? null,
       daysUntilFull: daysUntilFull(claim, usage, clock.now()),
     };

@@ -78,7 +78,7 @@ interface SwapState {
    * has stopped, undoing the swap does not bring that data back. It must be loaded from `RestoreRecord.safetyCopy`.
    */
   readonly volatilePod?: string | undefined;
-  /** The workload's replica count. Set once its first member has started, and the others can copy it. */
+  /** The workload's replica count. Set once the others may copy the first member as soon as that leads. */
   readonly replicas?: number | undefined;
 }
 

@@ -94,6 +94,17 @@ function asWhole(set: VolumeSet): WholeSet {
   throw new OperationError(`${setName(set)} cannot return to service: ${set.reason}. Mount its claims to read it`);
 }
 
+/** @throws OperationError if the database would start without the data that it had in memory, unless that is accepted */
+async function checkHasAllData(context: Context, set: WholeSet, isUnfinished: boolean): Promise<void> {
+  if (set.kind !== 'workload' || set.memoryCopy === undefined || context.accepted?.includes('volatile-data')) return;
+  const live = await liveVersionOf(context, set.namespace, set.workload);
+  const hasNotStopped = isUnfinished && live?.metadata.uid === set.workloadUid && live?.spec.replicas !== 0;
+  if (hasNotStopped) return;
+  throw new OperationError(
+    `nothing was changed: ${memoryHint(set.memoryCopy)}. To start without that data, pass ${flagFor('volatile-data')}`,
+  );
+}
+
 /** @throws OperationError if stopping the workload would do harm that the user has not accepted */
 async function checkUse(
   context: Context,
@@ -120,6 +131,7 @@ async function checkUse(
     if (!isUnfinished) throw new OperationError(`nothing was changed: ${danger}`);
     context.harm('lost-data', danger);
   }
+  await checkHasAllData(context, set, isUnfinished);
   const volatile = context.accepted?.includes('volatile-data')
     ? undefined
     : await whyStopMayLoseData(context, inService);

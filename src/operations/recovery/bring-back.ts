@@ -20,7 +20,12 @@ import { returnReplicaSets, startReplicaSets } from '../custody/swap/replica-set
 import { useWorkloadVolumes } from '../custody/use-kept-volumes.ts';
 import { commandFor, setName, sidesOf, unfinishedSwap } from '../custody/volume-sets/set.ts';
 import { setsIn } from '../custody/volume-sets/store.ts';
+import { workloadOf } from '../workload/database.ts';
+import { findLeader } from '../workload/leader.ts';
 import { addressOf, nameOf } from '../workload/objects.ts';
+import { until } from '../workload/pods/wait.ts';
+import { firstMember } from '../workload/workload.ts';
+import { mayHavePausedWrites, resumeWrites } from './paused-writes.ts';
 
 /** How long the operator keeps the lock for a member that does not become healthy. A user's repair waits for it. */
 const TIMEOUT_MS = 2 * 60_000;
@@ -28,15 +33,18 @@ const TIMEOUT_MS = 2 * 60_000;
 /** The operator cannot bring the database back without risking its data. */
 export class NeedsUser extends OperationError {}
 
-async function endChange(context: Context, key: WatchedJournal, journal: FoundJournal<ChangeState>): Promise<boolean> {
+/** `undone`: the database has the data from before a restore. `untouched`: the command has left no member down. */
+export type Outcome = 'started' | 'undone' | 'untouched';
+
+async function endChange(context: Context, key: WatchedJournal, journal: FoundJournal<ChangeState>): Promise<Outcome> {
   const { disruption, replacement, recreation } = journal.state;
   const isSwapping = replacement !== undefined && replacement.kind !== 'password';
-  if (disruption === undefined && recreation === undefined && !isSwapping) return false;
+  if (disruption === undefined && recreation === undefined && !isSwapping) return 'untouched';
   const options = { namespace: key.namespace, name: key.workload, timeoutMs: TIMEOUT_MS };
   await takeOver(context, options, journal, { keepsJournal: true }).catch((error: Error) => {
     throw error instanceof ChoiceNeeded ? new NeedsUser(error.message) : error;
   });
-  return true;
+  return 'started';
 }
 
 /** Runs `work` under a restore's lock, and leaves its journal for the rerun. */
@@ -45,11 +53,10 @@ async function besideRestore(
   key: WatchedJournal,
   found: FoundJournal<RestoreRecord>,
   work: (context: Context) => Promise<unknown>,
-): Promise<true> {
+): Promise<void> {
   const journal = new Journal(given, { ...key, locksDatabase: true }, found.state);
   await journal.lock(found);
   await work(journal.fence(given)).finally(() => journal.release(true));
-  return true;
 }
 
 const scaleTo = ({ client }: Context, live: StatefulSet, replicas: number): Promise<unknown> =>
@@ -64,8 +71,18 @@ async function liveWorkload({ client }: Context, { namespace, workload }: Watche
   return client.get<StatefulSet>({ ...STATEFUL_SETS, namespace }, workload).catch(nullIfMissing);
 }
 
+/** Empty members that start before the restored one leads could found a new database. */
+async function startOthers(context: Context, key: WatchedJournal, live: StatefulSet, replicas: number): Promise<void> {
+  const { profile } = await workloadOf(context, live);
+  if (profile === undefined) throw new NeedsUser('it is not known whether its first member leads');
+  const leads = async (): Promise<boolean> => Boolean(await findLeader(context, live, profile));
+  await until(context, `${firstMember(live)} leads`, leads, TIMEOUT_MS);
+  if (live.spec.replicas === 1 && replicas > 1) await scaleTo(context, live, replicas);
+  await startReplicaSets(context, key.namespace, key.workload);
+}
+
 /** Undoes a swap whose workload has not started. One that has started may have writes, so it gets its other members. */
-async function endSwap(context: Context, key: WatchedJournal, journal: FoundJournal<RestoreRecord>): Promise<boolean> {
+async function endSwap(context: Context, key: WatchedJournal, journal: FoundJournal<RestoreRecord>): Promise<Outcome> {
   const { namespace, workload: name } = key;
   const record = journal.state;
   const sets = await setsIn(context, namespace);
@@ -74,18 +91,29 @@ async function endSwap(context: Context, key: WatchedJournal, journal: FoundJour
   if (recovery === 'undo') {
     const lacksData = back!.kind === 'workload' && (back!.memoryCopy ?? back!.staleReplicas) !== undefined;
     if (lacksData && isStopped(live)) throw new NeedsUser('the volumes alone may not bring back all the data');
-    await withSwapLock(context, key, journal, (locked) => swapBack(locked, back!));
-    return true;
+    await withSwapLock(context, key, journal, async (locked) => {
+      await swapBack(locked, back!);
+      await resumeWrites(locked, live);
+    });
+    return 'undone';
   }
-  if (live === null || record.phase === 'preparing') return false;
-  if (replacedSetIn(sets, record) === undefined)
-    return besideRestore(context, key, journal, (locked) => returnReplicaSets(locked, namespace, name));
+  if (live === null || record.phase === 'preparing') return 'untouched';
+  const replaced = replacedSetIn(sets, record);
+  if (replaced === undefined) {
+    await besideRestore(context, key, journal, async (locked) => {
+      await returnReplicaSets(locked, namespace, name);
+      await resumeWrites(locked, live);
+    });
+    return record.phase === 'committed' ? 'started' : 'undone';
+  }
   const replicas = record.swap?.replicas;
-  if (replicas === undefined) return false;
-  return besideRestore(context, key, journal, async (locked) => {
-    if (live.spec.replicas === 1 && replicas > 1) await scaleTo(locked, live, replicas);
-    await startReplicaSets(locked, namespace, name);
-  });
+  if (replicas !== undefined) {
+    await besideRestore(context, key, journal, (locked) => startOthers(locked, key, live, replicas));
+    return 'started';
+  }
+  const lacksMembers = (live.spec.replicas ?? 1) < (replaced.workload.spec.replicas ?? 1);
+  if (lacksMembers) throw new NeedsUser('the other members cannot copy the first before the restore has prepared it');
+  return 'untouched';
 }
 
 /** An overwrite deletes the workload before it touches a claim, so one that still exists has all its files. */
@@ -93,43 +121,46 @@ async function endOverwrite(
   context: Context,
   key: WatchedJournal,
   journal: FoundJournal<RestoreRecord>,
-): Promise<boolean> {
-  const { replaced, created, token } = journal.state;
+): Promise<Outcome> {
+  const { replaced, created, token, phase } = journal.state;
   const live = await liveWorkload(context, key);
-  if (replaced === undefined || !isStopped(live)) return false;
+  if (!isStopped(live)) {
+    if (phase !== 'preparing' || !(await mayHavePausedWrites(context, live!))) return 'untouched';
+    await besideRestore(context, key, journal, (locked) => resumeWrites(locked, live));
+    return 'undone';
+  }
+  if (replaced === undefined) return 'untouched';
   if (live === null || live.metadata.uid !== replaced.uid) throw new NeedsUser('its claims may have been emptied');
   if ((replaced.filesSuffice ?? 'always') !== 'always') throw new NeedsUser('its files may lack some of the data');
-  return besideRestore(context, key, journal, async (locked) => {
+  await besideRestore(context, key, journal, async (locked) => {
     for (const pod of created.filter(({ target }) => target.resource === 'pods'))
       await deleteIfMarked(locked, pod, token);
     await scaleTo(locked, live, replaced.replicas);
     await returnReplicaSets(locked, key.namespace, key.workload);
   });
+  return 'undone';
 }
 
 /** Finishes a `volumes use` that has stopped its workload, because the user has chosen those volumes. */
-async function endUse(context: Context, key: WatchedJournal, journal: FoundJournal<RestoreRecord>): Promise<boolean> {
+async function endUse(context: Context, key: WatchedJournal, journal: FoundJournal<RestoreRecord>): Promise<Outcome> {
   const { namespace, workload } = key;
   const swap = unfinishedSwap(await setsIn(context, namespace), workload);
-  if (swap === undefined) return false;
+  if (swap === undefined) return 'untouched';
   const wanted = sidesOf(swap).find((set) => commandFor('use', set) === journal.state.command);
-  if (wanted === undefined || !isStopped(await liveWorkload(context, key))) return false;
+  if (wanted === undefined || !isStopped(await liveWorkload(context, key))) return 'untouched';
   await useWorkloadVolumes({ namespace, name: setName(wanted) }, context);
-  return true;
+  return 'started';
 }
 
 const BY_MODE = { swap: endSwap, overwrite: endOverwrite, lock: endUse, create: undefined, test: undefined };
 
-/**
- * Call it for a journal whose lock has expired. Returns false if its command has left no member down.
- * @throws NeedsUser
- */
+/** Call it for a journal whose lock has expired. @throws NeedsUser */
 export async function bringBack(
   context: Context,
   key: WatchedJournal,
   journal: FoundJournal<unknown>,
-): Promise<boolean> {
+): Promise<Outcome> {
   if (key.operation === 'change') return endChange(context, key, journal as FoundJournal<ChangeState>);
   const restore = journal as FoundJournal<RestoreRecord>;
-  return BY_MODE[restore.state.mode]?.(context, key, restore) ?? false;
+  return BY_MODE[restore.state.mode]?.(context, key, restore) ?? 'untouched';
 }

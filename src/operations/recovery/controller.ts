@@ -24,6 +24,11 @@ const LONGEST_RETRY_MS = 5 * 60_000;
 /** A recovery mostly waits, so many can run at once. */
 const WORKERS = 16;
 
+const RECOVERED = {
+  started: 'has started its members. Run it again to finish',
+  undone: 'has undone it. The database has its former data, and nothing was restored',
+};
+
 export interface RecoveryOptions {
   readonly client: OperationContext['client'];
   readonly informers: InformerFactory;
@@ -65,8 +70,9 @@ async function recoverAndReport(context: Context, key: WatchedJournal, journal: 
     );
   };
   try {
-    if (await bringBack(context, key, journal))
-      await announce('OperationRecovered', `${died}, and the operator has started its members. Run it again to finish`);
+    const outcome = await bringBack(context, key, journal);
+    if (outcome !== 'untouched')
+      await announce('OperationRecovered', `${died}, and the operator ${RECOVERED[outcome]}`);
   } catch (error) {
     await announce(
       'RecoveryFailed',

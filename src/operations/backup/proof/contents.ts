@@ -150,13 +150,13 @@ export function compareContents(
 }
 
 /**
- * Turns a failed comparison into `unknown`. Use it only if the backup is known to be complete, so that any missing rows
- * were probably deleted by clients after the restore. The comparison still fails if less than half of the `expected`
- * amount was `found`, because the database may not have loaded the data at all.
+ * Turns a failed comparison into `unknown`. Use it only if the backup is known to be complete, or the data has served for
+ * a while, so that any missing rows were probably deleted by clients. The comparison still fails if less than half of the
+ * `expected` amount was `found`, because the database may not have loaded the data at all.
  */
 export function allowingDeletions(outcome: Outcome, found: number, expected: number): Outcome {
   if (outcome.result !== 'failed' || found === 0 || hasHalved(found, expected)) return outcome;
-  const detail = `${outcome.detail}. This backup has passed the check before, so clients may have deleted the data`;
+  const detail = `${outcome.detail}. Clients may have deleted the data since the restore`;
   return { result: 'unknown', incomplete: true, detail };
 }
 

@@ -177,7 +177,7 @@ async function contents(run: DatabaseRun, member: Member): Promise<Outcome> {
   const { servesClients } = target.mode;
   const recorded = stored.backup.status.contents;
   const judged = (outcome: Outcome, found: number, expected: number): Outcome =>
-    servesClients && hasMatchedBefore(run) ? allowingDeletions(outcome, found, expected) : outcome;
+    servesClients && (run.hasServed || hasMatchedBefore(run)) ? allowingDeletions(outcome, found, expected) : outcome;
   const compared = (promised: readonly Counted[], restored: readonly Counted[]): Outcome =>
     judged(
       compareContents(recorded ?? {}, promised, restored, servesClients),

@@ -184,13 +184,13 @@ export class Execution {
   }
 
   async #abortSwap(): Promise<Run['undoes']> {
-    const { context, journal, hasAnswered } = this.#run;
+    const { context, journal, hasServed } = this.#run;
     // A failed restore normally swaps the old volumes back in. The restored volumes stay if:
     // - an earlier run put them into service, perhaps long ago,
     // - the last step has begun, so their data has passed its checks, or
     // - the restore was cancelled after the workload had started.
     const stays =
-      hasAnswered || this.#begun.has('finish') || (context.signal.aborted && journal.state.phase === 'committed');
+      hasServed || this.#begun.has('finish') || (context.signal.aborted && journal.state.phase === 'committed');
     return abortSwap({ ...this.#run, context: { ...context, signal: journal.lost.signal } }, stays);
   }
 

@@ -1,6 +1,8 @@
 import { nameSuffix } from '../../../base/random.ts';
 import { parseTime } from '../../../base/time.ts';
 import { type Context, OperationError } from '../../base/context.ts';
+import { shellQuote } from '../../base/text.ts';
+import { isMarked } from '../../custody/created.ts';
 import { abandonedJournal, type JournalKey } from '../../custody/journal.ts';
 import type { RestoreProgress } from '../../custody/record.ts';
 import { hasBegunReplacing } from '../../custody/record.ts';
@@ -15,7 +17,7 @@ import { laterManifests } from './access/latest.ts';
 import { targetOf } from './adapt/index.ts';
 import { checkAskedFor } from './asked-for.ts';
 import { commandOf } from './command.ts';
-import { canSwap, withReplacedFields } from './in-place.ts';
+import { canSwap, currentOf, withReplacedFields } from './in-place.ts';
 import { accessFor } from './load-volumes.ts';
 import { MODES, type Mode } from './mode.ts';
 import { lastArchivedTerm } from './own-archive.ts';
@@ -50,13 +52,14 @@ interface Start extends Pick<Plan, 'state' | 'abandoned' | 'undoSwap'>, Pick<Run
 }
 
 /** @throws OperationError if the newest backup may have the data of a restore that the user has abandoned */
-function checkNotTakenDuring({ stored, isNamed, at }: Request, fresh: RestoreState, earlier: RestoreState): void {
+function checkNotTakenDuring(request: Request, fresh: RestoreState, earlier: RestoreState): void {
+  const { stored, isNamed, at, namespace } = request;
   const isNewest = !isNamed && at === undefined;
   const isOfOther = earlier.id !== fresh.id && hasBegunReplacing(earlier);
   const wasTakenSince = parseTime(stored.backup.status.holdsUntil) > parseTime(earlier.startedAt);
   if (isNewest && isOfOther && wasTakenSince)
     throw new OperationError(
-      `nothing was changed: the newest backup, ${fresh.path}, was taken during an unfinished restore of ${earlier.path}. Name the backup that you want`,
+      `nothing was changed: the newest backup, ${fresh.path}, was taken during an unfinished restore of ${earlier.path}. Name the backup that you want. To finish that restore: perdure restore ${shellQuote(earlier.path)} --in-place -n ${namespace}`,
     );
 }
 
@@ -120,6 +123,14 @@ async function startOf(context: Context, request: Request, target: Target, fresh
   // That data is on the members' own claims, so there is nothing to swap.
   if (abandoned?.recovery === 'finish') return resumed(replacesWorkload ? MODES.overwrite : target.mode, abandoned);
   return (replacesWorkload ? startInPlace : startNew)(context, request, target, fresh, abandoned);
+}
+
+/** Whether an interrupted restore has started its workload. It records its commit only afterwards. */
+async function isInService(context: Context, target: Target, state: RestoreState): Promise<boolean> {
+  // Some databases load their backup only once they run.
+  if (target.commands?.assembly && !state.isImported) return false;
+  if (state.phase === 'committed') return true;
+  return isMarked(await currentOf(context, target), state.token);
 }
 
 /** @throws OperationError if the manifests were edited, and the mode relies on them */
@@ -200,8 +211,7 @@ export async function planOf(context: Context, request: Request): Promise<Plan> 
   const { mode, state, staging, ...earlier } = await startOf(context, { ...request, stored }, target, fresh);
   const replacesUsersData = mode.replacesWorkload && request.undoes === undefined;
   if (replacesUsersData) target.set = await withReplacedFields(context, target, state.swap?.kept);
-  // Some databases load their backup only once they run.
-  const hasServed = state.phase === 'committed' && (!target.commands?.assembly || state.isImported);
+  const hasServed = earlier.abandoned?.recovery === 'finish' && (await isInService(context, target, state));
   if (hasServed)
     context.warn(
       'next-step',
@@ -234,6 +244,7 @@ export async function planOf(context: Context, request: Request): Promise<Plan> 
     moverImage,
     keyFile,
     undoes: request.undoes,
+    hasServed,
     hasAnswered: state.rtoSeconds !== undefined,
     found,
   };

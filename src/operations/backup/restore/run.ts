@@ -61,6 +61,8 @@ export interface Run extends Pick<Recorded, 'adaptPod'> {
    * failed restore. `unused` data is replaced without being saved first.
    */
   readonly undoes?: 'used' | 'unused' | undefined;
+  /** True if the earlier run that this one resumes has put the data into service, so clients may have used it since. */
+  readonly hasServed: boolean;
   /** True if the data had already answered in the earlier run that this one resumes. */
   readonly hasAnswered: boolean;
   /** Set during an in-place restore, until the new volumes are filled. */

@@ -185,13 +185,22 @@ async function restoreCluster(run: DatabaseRun, assembly: Assembly, watch: Watch
   await untilEach(run, access.members, isReady);
 }
 
+/** Lets the operator start the other members if this command dies. */
+async function allowOthers({ target, journal }: DatabaseRun): Promise<void> {
+  const { swap } = journal.state;
+  if (swap !== undefined && swap.replicas === undefined)
+    await journal.save({ swap: { ...swap, replicas: target.set.spec.replicas ?? 1 } });
+}
+
 export async function startMember(run: DatabaseRun, watch: Watch): Promise<void> {
   const { context, target, journal } = run;
   const { namespace, set, storage, commands } = target;
   const sets = { ...resourceOf(set), namespace };
+  const needsMoreThanAnswer = commands.assembly !== undefined || commands.finish !== undefined;
   if ((await context.client.get(sets, set.metadata.name ?? '').catch(nullIfMissing)) === null) {
     await stopLoaders(run);
     if (isDeployment(set) && storage.loadsInMember) await joinReplicaSet(run);
+    if (!needsMoreThanAnswer) await allowOthers(run);
     context.signal.throwIfAborted();
     await create(run, sets, {
       ...set,
@@ -214,6 +223,5 @@ export async function startMember(run: DatabaseRun, watch: Watch): Promise<void>
     await restoredMember(run)
       .run(commands.finish, locationsOf(run))
       .catch(failedTo(context, 'the restored member could not be cleaned up'));
-  const { swap } = journal.state;
-  if (swap !== undefined) await journal.save({ swap: { ...swap, replicas: set.spec.replicas ?? 1 } });
+  await allowOthers(run);
 }

@@ -111,7 +111,7 @@ export async function abortSwap({ context, target, journal }: Run, stays: boolea
       await warnOfStoppedReplicas(context, namespace, nameOf(set));
       return void context.warn(
         'unfinished',
-        `${namespace}/${nameOf(set)} stays on the restored data, since clients may have written to it. The same command resumes the restore. To undo it: ${wayBack}`,
+        `${namespace}/${nameOf(set)} stays on the restored data, since clients may have written to it. The same command resumes the restore; --no-verify skips the checks of its contents. To undo it: ${wayBack}`,
       );
     }
     const kept = replacedSetIn(await setsIn(context, namespace), journal.state);
