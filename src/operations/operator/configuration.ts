@@ -2,6 +2,7 @@ import type { Client } from '../../client/client.ts';
 import type { KubeObject, ResourceId } from '../../schema/object.ts';
 import { isStatus } from '../../schema/status.ts';
 import { OperationError } from '../base/context.ts';
+import { nullIfMissing } from '../base/reads.ts';
 
 /** The name of both webhook configurations in examples/operator/operator.yaml. */
 export const WEBHOOK = 'perdure-operator';
@@ -24,7 +25,8 @@ export interface Webhook {
   readonly matchConditions?: readonly { readonly name: string; readonly expression: string }[];
 }
 
-export const webhooksOf = (configuration: KubeObject | undefined): readonly Webhook[] => configuration?.webhooks ?? [];
+export const webhooksOf = (configuration: KubeObject | null | undefined): readonly Webhook[] =>
+  configuration?.webhooks ?? [];
 
 export function readValidating(client: Client): Promise<KubeObject> {
   return client.get(VALIDATING, WEBHOOK).catch((error: unknown) => {
@@ -35,28 +37,17 @@ export function readValidating(client: Client): Promise<KubeObject> {
   });
 }
 
-/**
- * Reads the MutatingWebhookConfiguration. Returns undefined if it is missing or forbidden, which happens when the
- * operator was installed with the manifests of an earlier release.
- */
-export function readMutating(client: Client): Promise<KubeObject | undefined> {
-  return client.get(MUTATING, WEBHOOK).catch((error: unknown) => {
-    if (isStatus(error, 'NotFound') || isStatus(error, 'Forbidden')) return undefined;
-    throw error;
-  });
-}
+/** Null if it has been deleted. The other webhooks must then still get their keys. */
+export const readMutating = (client: Client): Promise<KubeObject | null> =>
+  client.get<KubeObject>(MUTATING, WEBHOOK).catch(nullIfMissing);
 
-/**
- * Lists the webhook configurations that do not exist. A Forbidden error for the mutating configuration is ignored,
- * because the manifests of an earlier release do not permit reading it.
- */
+/** Lists the webhook configurations that do not exist. */
 export async function missingConfigurations(client: Client): Promise<readonly string[]> {
   const missing: string[] = [];
-  for (const [kind, resource] of Object.entries({ Validating: VALIDATING, Mutating: MUTATING }))
-    await client.get(resource, WEBHOOK).catch((error: unknown) => {
-      if (isStatus(error, 'NotFound')) missing.push(`${kind}WebhookConfiguration ${WEBHOOK}`);
-      else if (resource === VALIDATING || !isStatus(error, 'Forbidden')) throw error;
-    });
+  for (const [kind, resource] of Object.entries({ Validating: VALIDATING, Mutating: MUTATING })) {
+    const configuration = await client.get(resource, WEBHOOK).catch(nullIfMissing);
+    if (configuration === null) missing.push(`${kind}WebhookConfiguration ${WEBHOOK}`);
+  }
   return missing;
 }
 

@@ -47,7 +47,7 @@ async function register(options: RegistrationOptions): Promise<void> {
   const webhooks = withCallerToken(trusted(validating), clock.now(), randomBytes(16).toString('hex'));
   const isCurrent = deepEqual(webhooks, webhooksOf(validating));
   useConfiguration(isCurrent ? validating : await writeWebhooks(client, VALIDATING, validating, webhooks));
-  if (mutating !== undefined && !deepEqual(trusted(mutating), webhooksOf(mutating)))
+  if (mutating !== null && !deepEqual(trusted(mutating), webhooksOf(mutating)))
     await writeWebhooks(client, MUTATING, mutating, trusted(mutating));
 }
 
