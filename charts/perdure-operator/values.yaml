@@ -29,7 +29,8 @@ webhook:
 hostNetwork: false
 
 # Bring back the members that a killed command has left down. See docs/changes.md.
-# In the namespaces that it serves, this lets the operator manage StatefulSets, claims, their volumes and ConfigMaps.
+# In the namespaces that it serves, this lets the operator manage StatefulSets, claims, their volumes, ConfigMaps,
+# Endpoints and PodDisruptionBudgets.
 recovery: true
 
 # Grow the volumes of StatefulSets that opt in with an annotation. See docs/resize.md.

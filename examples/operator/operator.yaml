@@ -114,6 +114,10 @@ rules:
   - { apiGroups: [apps], resources: [controllerrevisions], verbs: [list] }
   - { apiGroups: [""], resources: [events], verbs: [list] }
   - { apiGroups: [perdure.dev], resources: [datapolicies/status], verbs: [patch] }
+  # To undo a swap: the objects that a restore has overwritten, and Patroni's records of its leader.
+  - { apiGroups: [""], resources: [services], verbs: [patch] }
+  - { apiGroups: [policy], resources: [poddisruptionbudgets], verbs: [get, create, update, patch] }
+  - { apiGroups: [""], resources: [endpoints], verbs: [get, list, create, update, patch, delete] }
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole

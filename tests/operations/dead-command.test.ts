@@ -1,11 +1,16 @@
 // The operator brings back a member that a killed command has left down.
 import { expect, it } from 'vitest';
 import { InformerFactory } from '../../src/client/informer-factory.ts';
-import { CONFIG_MAPS } from '../../src/client/resources.ts';
+import { CONFIG_MAPS, ENDPOINTS, POD_DISRUPTION_BUDGETS, SERVICES } from '../../src/client/resources.ts';
+import { contextOf } from '../../src/operations/base/context.ts';
 import { DATA_POLICIES } from '../../src/operations/base/data-policy.ts';
 import { WATCHED_ANNOTATION } from '../../src/operations/base/watched-journal.ts';
 import { move, restore, upgrade } from '../../src/operations/index.ts';
 import { startRecovery } from '../../src/operations/recovery/controller.ts';
+import { workloadOf } from '../../src/operations/workload/database.ts';
+import { leaderRecords } from '../../src/operations/workload/leader-records.ts';
+import { detached, putObject } from '../../src/operations/workload/objects.ts';
+import { withOperatorRights } from '../rig/simulated/operator-rights.ts';
 import { backUp } from '../sequences/commands.ts';
 import { Process } from '../sequences/process.ts';
 import { Scene } from '../sequences/scene.ts';
@@ -27,7 +32,12 @@ async function within(test) {
   let stop = () => {};
   const startOperator = () =>
     new Process(scene, { command: 'restore' }).run(async (context) => {
-      stop = startRecovery({ client: context.client, informers, clock, onError: (_, error) => errors.push(error) });
+      stop = startRecovery({
+        client: withOperatorRights(context.client),
+        informers,
+        clock,
+        onError: (_, error) => errors.push(error),
+      });
       await informers.informer(DATA_POLICIES).start();
     });
   const run = (command, killedAfter = /^$/) =>
@@ -66,6 +76,54 @@ it.for([
     expect(scene.database.serving.data.rows.length).toBeGreaterThanOrEqual(acknowledged);
     expect(await scene.until(() => !isWatched(scene), 60_000)).toBe(true);
     expect((await run(command)).status).toBe('completed');
+  }));
+
+it.for([
+  /delete statefulsets/,
+  /patch poddisruptionbudgets/,
+])('puts back a Service and a budget that are newer than the backup, if the restore dies after %s', (write) =>
+  within(async ({ scene, run, startOperator }) => {
+    const { client } = scene.world;
+    const release = async (version: string): Promise<void> => {
+      const metadata = { name: 'db', labels: { version } };
+      const spec = { maxUnavailable: 1, selector: scene.database.object('apps/statefulsets', 'db').spec.selector };
+      await scene.apply({ apiVersion: 'policy/v1', kind: 'PodDisruptionBudget', metadata, spec });
+      await client.patch({ ...SERVICES, namespace: 'default' }, 'db', 'merge', { metadata });
+    };
+    await release('1');
+    await new Process(scene, { command: 'backup' }).run(backUp(scene));
+    await release('2');
+    await startOperator();
+    expect((await run('restore', write)).status).toBe('killed');
+    expect(await scene.until(() => isServing(scene), 60_000)).toBe(true);
+    for (const resource of [SERVICES, POD_DISRUPTION_BUDGETS])
+      expect((await client.get({ ...resource, namespace: 'default' }, 'db')).metadata.labels.version).toBe('2');
+  }));
+
+it("may replace Patroni's records of its leader, as a swap does", () =>
+  within(async ({ scene }) => {
+    const { client, clock } = scene.world;
+    const set = structuredClone(scene.database.object('apps/statefulsets', 'db'));
+    const { metadata, spec } = set.spec.template;
+    spec.containers[0].image = 'example/patroni:15';
+    const record = { name: 'db-config', labels: metadata.labels, annotations: { initialize: '1' } };
+    await client.create(
+      { ...ENDPOINTS, namespace: 'default' },
+      { apiVersion: 'v1', kind: 'Endpoints', metadata: record },
+    );
+    await client.delete(POLICIES, 'db');
+    await new Process(scene, { command: 'restore' })
+      .run(async (given) => {
+        const context = contextOf({ client: withOperatorRights(given.client), clock });
+        const [{ target, object }] = await leaderRecords(context, {
+          namespace: 'default',
+          ...(await workloadOf(context, set)),
+        });
+        await putObject(context, 'default', detached(object));
+        await context.client.delete(target, record.name);
+        await putObject(context, 'default', detached(object));
+      })
+      .then(({ status }) => expect(status).toBe('completed'));
   }));
 
 it('leaves a journal alone that no command has named on the policy', () =>
