@@ -4,8 +4,9 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { bed, cluster, deleteNamespace, kubeIn, newNamespace } from '../rig/bed/bed.ts';
+import { bed, cluster, deleteNamespace, kubeIn, newNamespace, removeOperatorAnd } from '../rig/bed/bed.ts';
 import { KEYS, reachS3, startS3 } from '../rig/bed/s3.ts';
+import { STOCK_POSTGRES, secret } from '../rig/bed/shop.ts';
 import { startCli } from '../rig/cli.ts';
 import { eventually } from '../rig/waiting.ts';
 
@@ -13,43 +14,10 @@ const STORE = 's3://backups/shop';
 const SECRET_VALUES = { password: randomBytes(12).toString('hex'), token: randomBytes(12).toString('hex') };
 const OPERATOR = 'system:serviceaccount:perdure:perdure-operator';
 const JOBS = 'system:serviceaccount:shop:perdure-backup-db';
-const DATABASE = `
-apiVersion: v1
-kind: Service
-metadata: { name: db }
-spec: { selector: { app: db }, ports: [{ port: 5432 }] }
----
-apiVersion: apps/v1
-kind: StatefulSet
-metadata: { name: db }
-spec:
-  serviceName: db
-  selector: { matchLabels: { app: db } }
-  template:
-    metadata: { labels: { app: db } }
-    spec:
-      containers:
-        - name: db
-          image: postgres:15
-          ports: [{ containerPort: 5432 }]
-          env:
-            - { name: PGDATA, value: /var/lib/postgresql/data/pgdata }
-            - { name: POSTGRES_PASSWORD, valueFrom: { secretKeyRef: { name: db, key: password } } }
-          readinessProbe: { exec: { command: [pg_isready, -h, 127.0.0.1] }, periodSeconds: 2, timeoutSeconds: 5 }
-          volumeMounts: [{ name: data, mountPath: /var/lib/postgresql/data }]
-  volumeClaimTemplates:
-    - { metadata: { name: data }, spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Gi } } } }
-`;
 
 const shop = kubeIn('shop');
 const home = mkdtempSync(join(tmpdir(), 'perdure-lost-cluster-'));
 const keyFile = join(home, 'shop.key');
-const secret = (name: string, stringData: object) => ({
-  apiVersion: 'v1',
-  kind: 'Secret',
-  metadata: { name },
-  stringData,
-});
 
 /** Expects the exit status 0, and no warning. */
 async function perdure(...args: string[]): Promise<string> {
@@ -73,14 +41,7 @@ async function newShop(): Promise<void> {
 }
 
 /** Removes all that the cluster knows of the database and of Perdure. The store's namespace stands for a bucket elsewhere. */
-async function loseCluster(): Promise<void> {
-  const kinds = 'validatingwebhookconfigurations,mutatingwebhookconfigurations,validatingadmissionpolicies';
-  const more = 'validatingadmissionpolicybindings,clusterroles,clusterrolebindings,priorityclasses';
-  await cluster.ok(['delete', `${kinds},${more}`, '-l', 'app.kubernetes.io/part-of=perdure-operator']);
-  await Promise.all(['perdure', 'shop'].map(deleteNamespace));
-  const crds = (await cluster.ok(['get', 'crds', '-o', 'name'])).match(/\S+\.perdure\.dev/g) ?? [];
-  if (crds.length > 0) await cluster.ok(['delete', ...crds]);
-}
+const loseCluster = (): Promise<void> => removeOperatorAnd(['shop']);
 
 /** What a user may do in a namespace, beyond what a ServiceAccount without any binding may. */
 async function permissionsOf(user: string, namespace: string): Promise<readonly string[]> {
@@ -108,7 +69,7 @@ describe("the README's commands on stock PostgreSQL", () => {
     await reachS3('s3');
     vi.stubEnv('AWS_CA_BUNDLE', '');
     await shop.apply(secret('db', SECRET_VALUES));
-    await shop.ok(['apply', '-f', '-'], { input: DATABASE });
+    await shop.ok(['apply', '-f', '-'], { input: STOCK_POSTGRES });
     await eventually(() => sql('create table orders as select generate_series(1, 1000) id'));
   });
   afterAll(async () => {

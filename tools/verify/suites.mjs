@@ -38,6 +38,7 @@ const SPECIAL = {
   'charts/migrate': { minutes: 60, needs: ['PERDURE_CHARTS', 'PERDURE_CHART_IMAGES'] },
   'charts/topologies': { minutes: 10, command: topologies(`^(?!.*topology (${TOPOLOGIES.join('|')}) )`) },
   'cluster/adoption': { needs: ['PERDURE_CHARTS'] },
+  'cluster/recovery': { minutes: 45 },
   'databases/cassandra-faults': MOVE_FAULTS,
   'databases/cassandra-scale': { minutes: 45 },
   'databases/certificates': { minutes: 25 },

@@ -29,5 +29,15 @@ export async function newNamespace(name: string) {
   return kube;
 }
 
+/** Removes all that `perdure operator install` and `protect` have created, together with these namespaces. */
+export async function removeOperatorAnd(namespaces: readonly string[]): Promise<void> {
+  const kinds = 'validatingwebhookconfigurations,mutatingwebhookconfigurations,validatingadmissionpolicies';
+  const more = 'validatingadmissionpolicybindings,clusterroles,clusterrolebindings,priorityclasses';
+  await cluster.ok(['delete', `${kinds},${more}`, '-l', 'app.kubernetes.io/part-of=perdure-operator']);
+  await Promise.all(['perdure', ...namespaces].map(deleteNamespace));
+  const crds = (await cluster.ok(['get', 'crds', '-o', 'name'])).match(/\S+\.perdure\.dev/g) ?? [];
+  if (crds.length > 0) await cluster.ok(['delete', ...crds]);
+}
+
 /** Has no timeout, because backups on the bed can be slow. */
 export const perdureOk = (...args: string[]) => stdoutOf(startCli(args));

@@ -60,12 +60,15 @@ push_images() {
     push_image "library/node:$version" '{"Env":["'$IMAGE_PATH'"],"Cmd":["node"]}' "$base" "$LAYERS/node-22.tar"
   done
 
+  cached "$CACHE/debian/gosu" debian_layer gosu
+  cached "$LAYERS/gosu.tar" tar_of "$CACHE/debian/gosu"
+
   account_layer redis "$STATE/redis.tar" data
   for version in 7.2.8 7.4.0; do
     cached "$LAYERS/redis-$version.tar" conda_layer "redis-server=$version"
     push_image "library/redis:$version" \
       '{"Env":["'$IMAGE_PATH'"],"WorkingDir":"/data","Entrypoint":["docker-entrypoint.sh"],"Cmd":["redis-server"]}' \
-      "$base" "$LAYERS/redis-$version.tar" "$STATE/redis.tar"
+      "$base" "$LAYERS/gosu.tar" "$LAYERS/redis-$version.tar" "$STATE/redis.tar"
   done
 
   cached "$CACHE/debian/mariadb" debian_layer mariadb-server
@@ -80,7 +83,10 @@ push_images() {
     push_image "example/patroni:$version" '{"Env":["'$IMAGE_PATH'"],"Entrypoint":["patroni"]}' \
       "$base" "$LAYERS/patroni.tar" "$LAYERS/postgresql-$version.tar" "$STATE/postgres.tar"
   done
-  push_image library/postgres:15 \
-    '{"Env":["'$IMAGE_PATH'","PGDATA=/var/lib/postgresql/data"],"StopSignal":"SIGINT","Entrypoint":["docker-entrypoint.sh"],"Cmd":["postgres"]}' \
-    "$base" "$LAYERS/postgresql-15.18.tar" "$STATE/postgres.tar"
+  cached "$LAYERS/postgresql-17.6.tar" conda_layer postgresql=17.6
+  for version in 15.18 17.6; do
+    push_image "library/postgres:${version%.*}" \
+      '{"Env":["'$IMAGE_PATH'","PGDATA=/var/lib/postgresql/data"],"StopSignal":"SIGINT","Entrypoint":["docker-entrypoint.sh"],"Cmd":["postgres"]}' \
+      "$base" "$LAYERS/gosu.tar" "$LAYERS/postgresql-$version.tar" "$STATE/postgres.tar"
+  done
 }
