@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { bed, cluster, deleteNamespace, kubeIn, newNamespace, removeOperatorAnd } from '../rig/bed/bed.ts';
 import { KEYS, reachS3, startS3 } from '../rig/bed/s3.ts';
-import { STOCK_POSTGRES, secret } from '../rig/bed/shop.ts';
+import { secret, stockPostgres } from '../rig/bed/shop.ts';
 import { startCli } from '../rig/cli.ts';
 import { eventually } from '../rig/waiting.ts';
 
@@ -69,7 +69,9 @@ describe("the README's commands on stock PostgreSQL", () => {
     await reachS3('s3');
     vi.stubEnv('AWS_CA_BUNDLE', '');
     await shop.apply(secret('db', SECRET_VALUES));
-    await shop.ok(['apply', '-f', '-'], { input: STOCK_POSTGRES });
+    await shop.ok(['apply', '-f', '-'], {
+      input: stockPostgres({ exec: { command: ['pg_isready', '-h', '127.0.0.1'] } }),
+    });
     await eventually(() => sql('create table orders as select generate_series(1, 1000) id'));
   });
   afterAll(async () => {

@@ -16,6 +16,7 @@ import { until } from '../rig/waiting.ts';
 
 const TIMEOUT_MS = 90 * 60_000;
 const CHOSEN_STEPS = new RegExp(process.env.PERDURE_STEPS ?? '');
+const MAX_DATABASES = Number(process.env.PERDURE_DATABASES ?? Infinity);
 
 interface Operation {
   readonly name: string;
@@ -223,7 +224,9 @@ afterAll(async () => {
 it.concurrent.for(OPERATIONS)('PostgreSQL serves again with every write, wherever $name is killed', {
   timeout: TIMEOUT_MS,
 }, async (operation) => {
-  const shops = namespacesOf(operation).map((namespace) => new Shop(namespace, home));
+  const shops = namespacesOf(operation)
+    .slice(0, MAX_DATABASES)
+    .map((namespace) => new Shop(namespace, home));
   const opened = shops.map((shop) => shop.open(operation.needsStore && endpoint));
   const observed = opened[0].then(() => operation.steps ?? observe(shops[0], operation));
   const [points] = await Promise.all([observed, ...opened]);

@@ -24,8 +24,9 @@ const outagesIn = (writes: readonly number[]): readonly Outage[] =>
     .map((until, index) => ({ from: writes[index - 1] ?? until, until }))
     .filter(({ from, until }) => until - from > OUTAGE_MS);
 
+/** The longest outage. */
 export const downSeconds = (writes: readonly number[]): number =>
-  outagesIn(writes).reduce((sum, { from, until }) => sum + until - from, 0) / 1000;
+  Math.max(0, ...outagesIn(writes).map(({ from, until }) => until - from)) / 1000;
 
 /** Every step from the stop until the database is back, and each other one that creates a pod or changes the workload. */
 export function killPoints(steps: readonly Step[], writes: readonly number[]): readonly string[] {

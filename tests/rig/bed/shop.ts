@@ -7,7 +7,7 @@ import { client, kubeIn, newNamespace, perdureOk } from './bed.ts';
 import { KEYS } from './s3.ts';
 
 /** The StatefulSet and Service `db`. They need the Secret `db`, with the key `password`. */
-export const STOCK_POSTGRES = `
+export const stockPostgres = (readinessProbe: object): string => `
 apiVersion: v1
 kind: Service
 metadata: { name: db }
@@ -29,7 +29,8 @@ spec:
           env:
             - { name: PGDATA, value: /var/lib/postgresql/data/pgdata }
             - { name: POSTGRES_PASSWORD, valueFrom: { secretKeyRef: { name: db, key: password } } }
-          readinessProbe: { exec: { command: [pg_isready, -h, 127.0.0.1] }, periodSeconds: 2, timeoutSeconds: 5 }
+          readinessProbe: ${JSON.stringify({ ...readinessProbe, periodSeconds: 2, timeoutSeconds: 5 })}
+          resources: { requests: { cpu: 50m } }
           volumeMounts: [{ name: data, mountPath: /var/lib/postgresql/data }]
   volumeClaimTemplates:
     - { metadata: { name: data }, spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Gi } } } }
@@ -61,7 +62,7 @@ const pod = (name: string, container: object, volumes: readonly object[] = []): 
     restartPolicy: 'Never',
     terminationGracePeriodSeconds: 1,
     securityContext: { runAsUser: 999 },
-    containers: [{ name: 'main', image: 'postgres:15', ...container }],
+    containers: [{ name: 'main', image: 'postgres:15', resources: { requests: { cpu: '50m' } }, ...container }],
     volumes,
   },
 });
@@ -89,10 +90,11 @@ export class Shop {
     const { namespace, kube } = this;
     await newNamespace(namespace);
     await kube.apply(secret('db', { password: randomBytes(12).toString('hex') }));
-    await kube.ok(['apply', '-f', '-'], { input: STOCK_POSTGRES });
+    // With many databases, a probe that runs a command would take much of the host's CPU.
+    await kube.ok(['apply', '-f', '-'], { input: stockPostgres({ tcpSocket: { port: 5432 } }) });
     await kube.ok(['rollout', 'status', 'sts/db']);
     const create = 'create table writes as select generate_series(1, 1000)::numeric(20, 3) at';
-    await kube.ok(['exec', 'db-0', '--', 'psql', '-U', 'postgres', '-c', create]);
+    await retry('the table exists', () => kube.ok(['exec', 'db-0', '--', 'psql', '-U', 'postgres', '-c', create]));
     if (endpoint === undefined) await perdureOk('protect', 'sts/db', '-n', namespace, '--yes');
     else await this.#protectWithStore(endpoint);
     const env = [{ name: 'PGPASSWORD', valueFrom: { secretKeyRef: { name: 'db', key: 'password' } } }];
