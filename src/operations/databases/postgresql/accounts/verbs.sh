@@ -15,7 +15,7 @@ inspect() {
   echo "select 'writable' where not pg_is_in_recovery();
     select 'expired' from pg_roles where rolname = :'account' and rolvaliduntil < now();
     select 'obstacle a standby or subscriber replicates as this account, and keeps the password in its own settings'
-    from pg_stat_replication where usename = :'account'" | sql
+    from pg_stat_replication where usename = :'account' and application_name not in ('perdure', 'pg_basebackup')" | sql
 }
 
 # psql's \password command hashes the password before sending it, so the server cannot log the plain text. The account

@@ -16,7 +16,8 @@ inspect() {
   [ -z "$(setting aclfile)" ] || echo 'obstacle its passwords are in an ACL file'
   clients=$(cli CLIENT LIST)
   case $clients in
-    id=*) monitors "$clients"; printf '%s\n' "$clients" | sed -nE 's/.* flags=S.* user=default( .*)?$/replica/p' ;;
+    # A backup with --rdb has the flag of a replica too, but sends SYNC where a replica sends PSYNC.
+    id=*) monitors "$clients"; printf '%s\n' "$clients" | sed -nE '/ cmd=sync /d; s/.* flags=S.* user=default( .*)?$/replica/p' ;;
     *) echo 'obstacle CLIENT LIST is disabled' ;;
   esac
 }
