@@ -236,8 +236,7 @@ export async function useWorkloadVolumes(options: UseVolumesOptions, given: Oper
   const context = contextFor(options, given);
   const { set, logins, kept } = await locked(context, 'use', options, async (found) => ({
     set: found.set,
-    // During a swap no database is in service, whose logins could be newer.
-    logins: found.set && !isSwapping(found.set, found.sets) ? await loginsToKeep(context, found.set) : undefined,
+    logins: await loginsToKeep(context, found.set, found.sets),
     kept: await putIntoService(found, options),
   }));
   const lock = lockFor('use', options);
@@ -249,8 +248,11 @@ export async function useWorkloadVolumes(options: UseVolumesOptions, given: Oper
   const workload = referenceTo(typed(manifest));
   if (manifest.spec.replicas === 0)
     context.note(`${workload} is scaled to 0, as it was when these volumes were replaced`);
-  else await withSwapLock(context, lock, null, (within) => confirmUse(within, options, manifest, kept, set?.createdAt));
-  if (logins !== undefined && manifest.spec.replicas !== 0) await reportOldLogins(context, namespace, manifest, logins);
+  else
+    await withSwapLock(context, lock, null, async (within) => {
+      await confirmUse(within, options, manifest, kept, set?.createdAt);
+      if (logins !== undefined) await reportOldLogins(within, namespace, manifest, logins);
+    });
   return { workload, ...(kept && { kept: setName(kept) }), warnings: context.warnings };
 }
 

@@ -34,7 +34,7 @@ const TIMEOUT_MS = 2 * 60_000;
 export class NeedsUser extends OperationError {}
 
 /** `undone`: the database has the data from before a restore. `untouched`: the command has left no member down. */
-export type Outcome = 'started' | 'undone' | 'untouched';
+export type Outcome = 'started' | 'finished' | 'undone' | 'untouched';
 
 async function endChange(context: Context, key: WatchedJournal, journal: FoundJournal<ChangeState>): Promise<Outcome> {
   const { disruption, replacement, recreation } = journal.state;
@@ -148,8 +148,9 @@ async function endUse(context: Context, key: WatchedJournal, journal: FoundJourn
   if (swap === undefined) return 'untouched';
   const wanted = sidesOf(swap).find((set) => commandFor('use', set) === journal.state.command);
   if (wanted === undefined || !isStopped(await liveWorkload(context, key))) return 'untouched';
-  await useWorkloadVolumes({ namespace, name: setName(wanted) }, context);
-  return 'started';
+  const { warnings } = await useWorkloadVolumes({ namespace, name: setName(wanted) }, context);
+  for (const warning of warnings) context.warn('next-step', warning);
+  return 'finished';
 }
 
 const BY_MODE = { swap: endSwap, overwrite: endOverwrite, lock: endUse, create: undefined, test: undefined };

@@ -26,6 +26,7 @@ const WORKERS = 16;
 
 const RECOVERED = {
   started: 'has started its members. Run it again to finish',
+  finished: 'has finished it',
   undone: 'has undone it. The database has its former data, and nothing was restored',
 };
 

@@ -2,7 +2,6 @@ import { nameSuffix } from '../../../base/random.ts';
 import { parseTime } from '../../../base/time.ts';
 import { type Context, OperationError } from '../../base/context.ts';
 import { shellQuote } from '../../base/text.ts';
-import { isMarked } from '../../custody/created.ts';
 import { abandonedJournal, type JournalKey } from '../../custody/journal.ts';
 import type { RestoreProgress } from '../../custody/record.ts';
 import { hasBegunReplacing } from '../../custody/record.ts';
@@ -130,7 +129,9 @@ async function isInService(context: Context, target: Target, state: RestoreState
   // Some databases load their backup only once they run.
   if (target.commands?.assembly && !state.isImported) return false;
   if (state.phase === 'committed') return true;
-  return isMarked(await currentOf(context, target), state.token);
+  // A user may have applied the workload in its place.
+  const live = await currentOf(context, target);
+  return live !== null && live.spec.replicas !== 0;
 }
 
 /** @throws OperationError if the manifests were edited, and the mode relies on them */

@@ -224,7 +224,8 @@ async function abortAll(context: Context, request: Request, executions: readonly
   for (const each of executions.toReversed()) {
     const undoes = await each.abort();
     const { safetyCopy } = each;
-    if (safetyCopy === undefined) continue;
+    // The process that has taken the lock may have undone the restore, and clients may have written since.
+    if (safetyCopy === undefined || each.journal.lost.signal.aborted) continue;
     const isBack = undoes && (await putBack(undoing, { ...request, undoes, failed: each.journal }, safetyCopy));
     if (isBack) continue;
     context.warn(

@@ -17,14 +17,28 @@ interface LoginsToKeep {
   readonly withSecrets: readonly string[];
 }
 
+const UNKNOWN: LoginsToKeep = { before: undefined, withSecrets: [] };
+
 async function liveWorkload(context: Context, namespace: string, manifest: KubeObject) {
   const live = await liveVersionOf(context, namespace, manifest);
   return live && workloadOf(context, typed(live));
 }
 
-export async function loginsToKeep(context: Context, set: VolumeSet): Promise<LoginsToKeep> {
-  const workload = await liveWorkload(context, set.namespace, replacedIn(set));
-  if (!workload) return { before: undefined, withSecrets: [] };
+/**
+ * The logins of the database that `set` replaces. `set` is undefined if an earlier run has finished the swap. Returns
+ * undefined if `set` only undoes a swap, because no database has been in service since it left.
+ */
+export async function loginsToKeep(
+  context: Context,
+  set: VolumeSet | undefined,
+  sets: readonly VolumeSet[],
+): Promise<LoginsToKeep | undefined> {
+  if (set === undefined) return UNKNOWN;
+  if (set.phase === 'swapping') return undefined;
+  // What an interrupted run had read is lost with it, and the database that it asked has stopped.
+  const isResumed = sets.some((each) => each.phase === 'swapping' && each.incomingId === set.id);
+  const workload = isResumed ? null : await liveWorkload(context, set.namespace, replacedIn(set));
+  if (!workload) return UNKNOWN;
   return { before: await readLogins(context, workload), withSecrets: await usersWithSecrets(context, workload) };
 }
 
