@@ -1,7 +1,7 @@
 import { rfc3339Micro } from '../../base/time.ts';
 import { NETWORK_POLICIES } from '../../client/resources.ts';
 import type { Inventory } from '../backup/format.ts';
-import { MAY_NOT_DELETE } from '../backup/retention/messages.ts';
+import { MAY_NOT_DELETE, WAITS_FOR_RESTORE } from '../backup/retention/messages.ts';
 import { NEEDS_KEY } from '../backup/secret-outlines.ts';
 import { BACKUP_SCHEDULES, BACKUPS, type BackupSchedule, RUN_NOW_ANNOTATION, TASKS } from '../base/backup-schedule.ts';
 import { type Context, OperationError } from '../base/context.ts';
@@ -166,7 +166,8 @@ export async function firstBackup(
   const address = backup.path && addressOf({ ...schedule.spec, store: backup.path }, namespace);
   const held = schedule.status?.lastBackup?.retentionWarning;
   const gapOf = held?.startsWith(MAY_NOT_DELETE) ? gap.DeletionDenied : gap.DataChanged;
-  const changed = held !== undefined && backup.state !== 'failed' ? [gapOf({ why: held })] : [];
+  const isGap = held !== undefined && !held.startsWith(WAITS_FOR_RESTORE);
+  const changed = isGap && backup.state !== 'failed' ? [gapOf({ why: held })] : [];
   return {
     ...(why && { spec: schedule.spec }),
     backup: { ...backup, address, ...(isReplayed && { logSchedule }) },

@@ -15,17 +15,24 @@ export const RETENTION_REASONS: Readonly<Record<RetentionReason, string>> = {
   Suspended: 'it is outdated, but retention is suspended',
 };
 
-/** The start of the one warning that casts no doubt on the new backup. */
+/** The starts of the two warnings that cast no doubt on the new backup. */
 export const MAY_NOT_DELETE = 'retention may not delete, so the store keeps growing';
+export const WAITS_FOR_RESTORE = 'retention is suspended until the next backup';
 
-/** Explains why backups are kept longer than the retention rules require, and what the user can do. */
-export const retentionWarnings = ({ suspended, denied, backups }: Pruned['retention']): readonly string[] => [
-  ...(suspended === undefined ? [] : [`retention is suspended: ${suspended.message}`]),
-  ...backups.flatMap(({ name, change }) =>
-    change === undefined
-      ? []
-      : `retention keeps ${name} and the earlier backups of its data: ${change.message}. If that is expected, let them age out: pass --accept-change ${name} to the next backup, or add that name to spec.retention.acceptChanges of the BackupSchedule`,
-  ),
-  // This is last, because a schedule shows only the first warning.
-  ...(denied === undefined ? [] : [`${MAY_NOT_DELETE}: ${denied}`]),
-];
+/**
+ * Explains why backups are kept longer than the retention rules require, and what the user can do. The doubts about the
+ * new backup come first, because a schedule shows only the first warning.
+ */
+export function retentionWarnings({ suspended, denied, backups }: Pruned['retention']): readonly string[] {
+  const isRestoreRunning = suspended?.reason === 'RestoreRunning';
+  return [
+    ...(suspended === undefined || isRestoreRunning ? [] : [`retention is suspended: ${suspended.message}`]),
+    ...backups.flatMap(({ name, change }) =>
+      change === undefined
+        ? []
+        : `retention keeps ${name} and the earlier backups of its data: ${change.message}. If that is expected, let them age out: pass --accept-change ${name} to the next backup, or add that name to spec.retention.acceptChanges of the BackupSchedule`,
+    ),
+    ...(denied === undefined ? [] : [`${MAY_NOT_DELETE}: ${denied}`]),
+    ...(isRestoreRunning ? [`${WAITS_FOR_RESTORE}: ${suspended.message}`] : []),
+  ];
+}
