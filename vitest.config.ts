@@ -98,7 +98,8 @@ const OWN_PROCESS = [
   'src/operations/{backup/restore/check-members,backup/restore/safety-copy,protect/undo}.test.ts',
   'src/cli/**/*.test.ts',
   'src/store/backends/leave.test.ts',
-  'tests/{operations/migrate,packaging/assemble-image,promise/command-line}.test.ts',
+  'tests/operations/{dead-command,dead-restore,log-measurement,migrate}.test.ts',
+  'tests/{packaging/assemble-image,promise/command-line,promise/records-migrations}.test.ts',
 ];
 const NOT_UNIT = [...SLOW, `tests/{${Object.keys(REAL)}}/**`, '**/node_modules/**'];
 

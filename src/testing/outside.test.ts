@@ -29,10 +29,10 @@ it('serves a client of another world, whose member of a lost node is evicted lon
   await ready(2);
   const before = cluster.now();
   const { spec } = await client.get(PODS, 'web-1');
-  cluster.node(spec.nodeName).crash();
   // It waits as programs in any language do: by a watch, and by the wall clock.
   const { items, resourceVersion } = await client.list(PODS);
   expect(items).toHaveLength(2);
+  cluster.node(spec.nodeName).crash();
   await new Promise<void>((resolve) => {
     const stop = client.watch(
       PODS,
