@@ -221,7 +221,8 @@ describe("Cassandra's actions", () => {
   });
 
   it('upgrades SSTables on one node at a time, and only if it has old ones', async () => {
-    const [current, old] = [recorded(), recorded({}, { sstables: 'oa\nnb' })];
+    const current = recorded();
+    const old = recorded({}, { sstables: 'oa\nnb' });
     expect((await afterRollout(current.session, { member: '' })).done).toBe(true);
     expect((await afterRollout(old.session, { member: '', state: 'a' })).state).toBe('b');
     expect([current.changes, old.changes]).toEqual([[], ['upgradesstables b']]);
