@@ -137,6 +137,16 @@ export class Database {
     return this.podOf(leader.name, leader.uid).spec.subdomain === 'db' && this.#selects('db', leader);
   }
 
+  /** A staged copy has never served. Once its member has started again with the same data, it may be discarded. */
+  #abandonStaged(member, volume) {
+    volume.isAbandoned = false;
+    for (const { metadata, spec } of this.world.history.all('core/persistentvolumeclaims').values()) {
+      const isStaged = metadata.name.startsWith(`data-${member}-`) && metadata.name.endsWith('-new');
+      const copy = isStaged ? this.volumes.get(spec.volumeName) : undefined;
+      if (copy?.data?.rows.every((row) => volume.data?.rows.includes(row))) copy.isAbandoned = true;
+    }
+  }
+
   #started({ pod: name, podUid: uid }) {
     const pod = this.podOf(name, uid);
     const volume = this.volumeOf(pod, 'data');
@@ -164,6 +174,7 @@ export class Database {
         isStray: this.isUnguarded,
         beganInCommand: ['change', 'restore'].some((kind) => this.object('core/configmaps', `perdure-${kind}-db`)),
       };
+    this.#abandonStaged(name, volume);
     const data = this.isInMemory ? copyOf(volume.data) : volume.data;
     const server = { name, uid, volume, version, role, data, layout, given, accepted: [given], isLinked: false };
     this.servers.set(name, server);
@@ -402,7 +413,7 @@ export class Database {
     const isIgnored = (volume) =>
       volume.isDoomed || (this.ignoresFollowers && followers.some((each) => each.volume === volume));
     for (const volume of this.volumes.values())
-      if (!volume.isUnverified && !isIgnored(volume))
+      if (!volume.isUnverified && !volume.isAbandoned && !isIgnored(volume))
         for (const data of [volume.data, ...Object.values(volume.directories ?? {})]) if (data) yield data.rows;
     for (const { data, volume } of this.servers.values()) if (data && !isIgnored(volume)) yield data.rows;
   }

@@ -171,7 +171,7 @@ export const PLANTED = {
   ),
   'members-not-asked': bug('a release does not compare the identity', after(KEEPS, 'come-back-empty', 'release'), [
     'custody/decide.ts',
-    'return whyOtherData(successor.evidence, reading, isWatched);',
+    'return whyOtherData(successor.evidence, reading, restarted);',
     'return undefined;',
   ]),
   'recycled-log': bug('nothing keeps the log for a stopped follower', /"recyclesLog":true/, [

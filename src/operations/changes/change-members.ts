@@ -50,7 +50,7 @@ async function begin(run: Run, planned: View): Promise<void> {
   const { metadata } = await run.context.client.get({ ...STATEFUL_SETS, namespace }, name);
   if (metadata.uid !== planned.set.metadata.uid || metadata.generation !== planned.set.metadata.generation)
     refuse(`sts/${name} was updated after the plan was made. Run the command again`);
-  await advanceLedger(run, false);
+  await advanceLedger(run);
 }
 
 async function finish(run: Run, planned: View): Promise<void> {

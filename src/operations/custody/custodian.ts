@@ -156,9 +156,9 @@ export async function record(
 }
 
 /** Keeps the proof of kept volumes up to date, if there are any. */
-export async function advance(context: Context, subject: Subject, isWatched: boolean): Promise<void> {
+export async function advance(context: Context, subject: Subject, restarted?: string): Promise<void> {
   if (hasProofs(await readLedger(context, placeOf(subject))))
-    await record(context, subject, (ledger, now) => advanced(ledger, now, isWatched));
+    await record(context, subject, (ledger, now) => advanced(ledger, now, restarted));
 }
 
 /**

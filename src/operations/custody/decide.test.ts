@@ -100,12 +100,13 @@ describe('a moved volume', () => {
     expect(verdict(ledger, inRun('second', 'b'))).toContain('has restarted');
   });
 
-  it('keeps its proof across a restart only if a run has watched it', () => {
-    const [ledger, now] = [moved(seen(STREAM, 'old')), seen({ ...STREAM, id: 'b' })];
-    expect([true, false].map((isWatched) => verdict(advanced(ledger, now, isWatched), now))).toEqual([
-      'proved',
-      'unique',
-    ]);
+  it.each([
+    ['the leader', 'db-0', 'proved'],
+    ['only a follower', 'db-1', 'unique'],
+    ['no member', undefined, 'unique'],
+  ])('is judged after a restart of the leader, when this run has restarted %s', (_, restarted, expected) => {
+    const now = seen({ ...STREAM, id: 'b' });
+    expect(verdict(advanced(moved(seen(STREAM, 'old')), now, restarted), now)).toBe(expected);
   });
 
   it('keeps its proof while the members cannot be read', () => {

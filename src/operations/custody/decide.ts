@@ -73,36 +73,39 @@ const mayHaveForked = ({ term }: KnownData, { members, votes }: SetDataFacts): b
 
 /**
  * The ID of a replication stream ends with its leader's process, and the next leader may not name it. So an unrelated
- * stream continues the data only if this run has watched the restart.
+ * stream continues the data only if this run has watched the leader restart, or stay up while a follower restarted.
  */
 function whyOtherStream(
   known: KnownData,
   { runs }: Evidence,
   data: SetDataFacts,
-  isWatched: boolean,
+  restarted: string | undefined,
 ): string | undefined {
   const leader = data.members.find(({ role, shard }) => role === 'leader' && shard === known.shard);
   if (!leader?.identity?.known || leader.identity.value.of !== 'stream') return undefined;
   const { id, parent, items = 0 } = leader.identity.value;
   if (hasHalved(items, known.items ?? 0))
     return `may have lost data (${leader.name} has ${items} of ${known.items} keys)`;
+  const hasStayedUp = runs?.includes(leader.run ?? '') === true;
   // A server that has never had a replica takes a new ID for its first, and a backup is one.
-  const hasBegun = known.position === 0 && parent === undefined && runs?.includes(leader.run ?? '') === true;
+  const hasBegun = known.position === 0 && parent === undefined && hasStayedUp;
   const continues =
     hasBegun || id === known.identity || (parent?.id === known.identity && parent.until >= (known.position ?? 0));
   if (!continues && setNameOf(leader.name) !== setNameOf(known.member))
     return `may have lost data (it now has that of ${leader.name})`;
+  const isWatched = restarted === leader.name || (restarted !== undefined && hasStayedUp);
   return continues || isWatched ? undefined : unchecked(`${leader.name} has restarted, which changes its identity`);
 }
 
-function whyOtherData(recorded: Evidence, { set, data, evidence, sampled }: Reading, isWatched: boolean) {
+function whyOtherData(recorded: Evidence, { set, data, evidence, sampled }: Reading, restarted: string | undefined) {
   if (evidence.isEmpty && !recorded.isEmpty) return 'has an empty leader';
   for (const known of recorded.leaders) {
     if (data === undefined || !evidence.leaders.some(({ shard }) => shard === known.shard))
       return unchecked('it no longer reports the identity of its data');
-    const stream = whyOtherStream(known, recorded, data, isWatched);
+    const stream = whyOtherStream(known, recorded, data, restarted);
     if (stream !== undefined) return stream;
-    if (!isWatched && mayHaveForked(known, data)) return 'may have lost data (it was recovered to a new timeline)';
+    if (restarted === undefined && mayHaveForked(known, data))
+      return 'may have lost data (it was recovered to a new timeline)';
   }
   const earlier = recorded.leaders.map((each) => ({ ...each, setUid: lastingUid(set) ?? '' }));
   const loss = data && whyDataLost(withHistory(data, earlier, [set]));
@@ -116,15 +119,15 @@ const claimWithOtherVolume = (successor: Successor | undefined, { volumes }: Obs
   Object.entries(successor?.volumes ?? {}).find(([claim, own]) => !own.includes(volumes[claim] ?? ''))?.[0];
 
 /** Why the data in service is not known to continue the successor. The phrase follows the workload's name. */
-function whyBroken(successor: Successor | undefined, now: Observation, isWatched = false): string | undefined {
+function whyBroken(successor: Successor | undefined, now: Observation, restarted?: string): string | undefined {
   const { history, reading } = now;
   if (typeof history === 'string') return unchecked(history);
   if (recordsLoss(history)) return 'has lost data';
   const claim = claimWithOtherVolume(successor, now);
   if (claim !== undefined) return `no longer has the volume that claim ${claim} had`;
   if (typeof reading === 'string') return unchecked(reading);
-  if (successor?.evidence !== undefined) return whyOtherData(successor.evidence, reading, isWatched);
-  return isWatched ? undefined : 'has not been seen healthy on its new volumes';
+  if (successor?.evidence !== undefined) return whyOtherData(successor.evidence, reading, restarted);
+  return restarted === undefined ? 'has not been seen healthy on its new volumes' : undefined;
 }
 
 const disagreementIn = (data: SetDataFacts) =>
@@ -179,12 +182,12 @@ export const hasProofs = ({ volumes }: Ledger): boolean => Object.values(volumes
 
 /**
  * Brings the successor up to date. If the database does not continue it, the kept volumes lose their proof. While the
- * members cannot be read, the last evidence stands. `isWatched` means that this run has just restarted a member of a
+ * members cannot be read, the last evidence stands. `restarted` is the member that this run has just restarted, in a
  * database that it had read before.
  */
-export function advanced(ledger: Ledger, now: Observation, isWatched = false): Ledger {
+export function advanced(ledger: Ledger, now: Observation, restarted?: string): Ledger {
   if (hasProofs(ledger) && typeof now.reading === 'string') return ledger;
-  const kept = whyBroken(ledger.successor, now, isWatched) === undefined ? ledger : withoutProofs(ledger, now);
+  const kept = whyBroken(ledger.successor, now, restarted) === undefined ? ledger : withoutProofs(ledger, now);
   return { ...kept, successor: successorIn(now) };
 }
 

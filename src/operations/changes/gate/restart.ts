@@ -54,12 +54,12 @@ export async function untilHealthy(run: Run, name: string, roles = new RoleWatch
   roles.conclude();
 }
 
-/** Keeps the proof of the kept volumes up to date. `isWatched` means that this run has just restarted a member. */
-export async function advanceLedger({ context, options: { namespace, name } }: Run, isWatched: boolean): Promise<void> {
+/** Keeps the proof of the kept volumes up to date. `restarted` is the member that this run has just restarted. */
+export async function advanceLedger({ context, options: { namespace, name } }: Run, restarted?: string): Promise<void> {
   await advance(
     context,
     { namespace, workload: await context.client.get({ ...STATEFUL_SETS, namespace }, name) },
-    isWatched,
+    restarted,
   );
 }
 
@@ -185,7 +185,7 @@ export async function restart(
   const roles = new RoleWatch(run, member);
   await untilBack(run, member, roles, run.journal.state.disruption!.copy);
   await releaseLog(run, member);
-  await advanceLedger(run, true);
+  await advanceLedger(run, member);
   await run.journal.save({ disruption: undefined });
   const healthyAt = clock.monotonic();
   const pod = await podNamed(run, member);

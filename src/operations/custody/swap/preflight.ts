@@ -12,6 +12,7 @@ import { isCrashing } from '../../base/facts/member-state.ts';
 import type { PersistentVolumeClaim, Pod, StatefulSet, StorageClass } from '../../base/observed.ts';
 import { nullIfMissing } from '../../base/reads.ts';
 import { rotationNoticeName } from '../../base/stored/journals.ts';
+import { relatedSets } from '../../workload/database.ts';
 import { addressOf, nameOf } from '../../workload/objects.ts';
 import { deniedAmong, permissions } from '../../workload/permissions.ts';
 import { podsIn } from '../../workload/pods/claims.ts';
@@ -76,11 +77,15 @@ export function checkNotTerminating(workload: StatefulSet | null, claims: readon
 
 /** A password that keeps one member from starting would keep them all down, and the swap's lock would block its reversal. */
 async function checkPasswordStarts(context: Context, workload: StatefulSet, pods: readonly Pod[]): Promise<void> {
-  const crashing = pods.find(isCrashing);
-  if (crashing === undefined) return;
-  const notices = { ...CONFIG_MAPS, namespace: workload.metadata.namespace ?? '' };
+  if (!pods.some(isCrashing)) return;
+  const { namespace = '' } = workload.metadata;
+  const notices = { ...CONFIG_MAPS, namespace };
   const notice = await context.client.get(notices, rotationNoticeName(nameOf(workload))).catch(nullIfMissing);
   if (notice === null) return;
+  // A rotation restarts the read replicas first.
+  const sets = [workload, ...(await relatedSets(context, namespace, nameOf(workload)))];
+  const crashing = sets.flatMap((set) => podsOf(set, pods)).find(isCrashing);
+  if (crashing === undefined) return;
   refuseUnlessAccepted(
     context,
     'downtime',
@@ -92,8 +97,8 @@ async function checkPasswordStarts(context: Context, workload: StatefulSet, pods
 export async function checkCanStop(context: Context, workload: StatefulSet): Promise<void> {
   // An interrupted run has already stopped it. A refusal would leave it so, whereas a failed run starts it again.
   if (workload.spec.replicas === 0) return;
-  const pods = podsOf(workload, await podsIn(context, workload.metadata.namespace ?? ''));
-  const why = await whyCannotStop(context, pods);
+  const pods = await podsIn(context, workload.metadata.namespace ?? '');
+  const why = await whyCannotStop(context, podsOf(workload, pods));
   if (why !== undefined) throw new OperationError(`nothing was changed: ${why}`);
   await checkPasswordStarts(context, workload, pods);
 }
