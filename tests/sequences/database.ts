@@ -139,11 +139,12 @@ export class Database {
 
   /** A staged copy has never served. Once its member has started again with the same data, it may be discarded. */
   #abandonStaged(member, volume) {
-    volume.isAbandoned = false;
+    Object.assign(volume, { hasServed: true, isAbandoned: false });
     for (const { metadata, spec } of this.world.history.all('core/persistentvolumeclaims').values()) {
       const isStaged = metadata.name.startsWith(`data-${member}-`) && metadata.name.endsWith('-new');
       const copy = isStaged ? this.volumes.get(spec.volumeName) : undefined;
-      if (copy?.data?.rows.every((row) => volume.data?.rows.includes(row))) copy.isAbandoned = true;
+      if (!copy?.data || copy.hasServed) continue;
+      if (copy.data.rows.every((row) => volume.data?.rows.includes(row))) copy.isAbandoned = true;
     }
   }
 
