@@ -3,6 +3,7 @@
 import { PODS } from '../../../client/resources.ts';
 import { StatusError } from '../../../schema/status.ts';
 import { OperationError, pause } from '../../base/context.ts';
+import { isReady } from '../../base/facts/pod-facts.ts';
 import type { Member } from '../../base/facts/set-facts.ts';
 import type { Pod } from '../../base/observed.ts';
 import type { Reason } from '../../base/reason.ts';
@@ -24,12 +25,12 @@ import { advance, requestSwitchover } from './actions.ts';
 import { keepCopy } from './data-copy.ts';
 import { startsFailover, untilReplaced } from './failover.ts';
 import { type Cure, judgeOfCure } from './full-volume.ts';
-import { hold, release, untilStopped } from './hold.ts';
+import { hold, podNamed, release, untilStopped } from './hold.ts';
 import { downtimeOf, type Judge, judgeRestart, whyNotBack } from './judge.ts';
 import { keepLogFor } from './keep-log.ts';
 import { overridePolicy, withdrawOverride } from './override.ts';
 import { checkNewPods, checkSideEffects, type Intent } from './side-effects.ts';
-import { soak } from './soak.ts';
+import { crashesOf, soak } from './soak.ts';
 import { whyStuck } from './stuck.ts';
 import { databaseOf, look, memberIn, type View } from './view.ts';
 
@@ -218,6 +219,10 @@ async function prepareLeader(run: Run, view: View, name: string, gate: Gate): Pr
   });
 }
 
+/** The checks and the save can take minutes. They say nothing about a server that has started meanwhile. */
+const hasComeBack = (checked: Pod, present: Pod | null): boolean =>
+  present !== null && (crashesOf(present) !== crashesOf(checked) || (isReady(present) && !isReady(checked)));
+
 /**
  * Waits until a member may safely stop, and evicts it. If `holds` is true, or a crash could lose writes, this waits
  * until it has stopped, and a finalizer keeps its pod from being replaced until the caller calls `release`. A leader
@@ -274,7 +279,8 @@ export async function evictMember(run: Run, name: string, gate: Gate, holds: boo
     if (!holds) await keepCopy(run, view, name, stop, isCure);
     failsOver = !isRepair && startsFailover(name, view.snapshot);
     if (holds || failsOver || stop?.mayLoseWrites) await hold(run, pod);
-    const refusal = await evict(run, pod, false);
+    const isOutdated = hasComeBack(pod, await podNamed(run, name));
+    const refusal = isOutdated ? { message: `${name} has started again` } : await evict(run, pod, false);
     await withdrawOverride(run);
     return refusal?.message ?? null;
   });
