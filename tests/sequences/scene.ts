@@ -335,9 +335,15 @@ export class Scene {
     for (const { metadata, spec } of this.world.history.all('core/pods').values()) {
       const claims = spec.volumes?.flatMap((each) => each.persistentVolumeClaim?.claimName ?? []) ?? [];
       const isDoomed = (name) => database.object('core/persistentvolumeclaims', name)?.metadata.deletionTimestamp;
+      // A claim that was recreated after its pod had been scheduled gets no volume. `why` advises deleting that pod.
+      const isUnusable = (name) => {
+        const claim = database.object('core/persistentvolumeclaims', name);
+        const isPlaced = claim?.spec.volumeName || claim?.metadata.annotations?.['volume.kubernetes.io/selected-node'];
+        return !claim || (spec.nodeName !== undefined && !isPlaced);
+      };
       if (
         (spec.nodeName === undefined || !database.servers.has(metadata.name) || isBlocked) &&
-        claims.some((name) => isDoomed(name) || !database.object('core/persistentvolumeclaims', name))
+        claims.some((name) => isDoomed(name) || isUnusable(name))
       ) {
         this.isUserDeleting = true;
         await attempt(client.delete(here(PODS), metadata.name));

@@ -12,10 +12,9 @@ import { accepts, refuseUnlessAccepted } from '../../custody/risks.ts';
 import type { MigrationSet } from '../../custody/volume-sets/set.ts';
 import { setName } from '../../custody/volume-sets/set.ts';
 import { setsIn } from '../../custody/volume-sets/store.ts';
-import { nameOf } from '../../workload/objects.ts';
-import { isDeployment } from '../../workload/workload.ts';
+import { isDeployment, referenceTo } from '../../workload/workload.ts';
 import type { ChangePlan } from '../change.ts';
-import { type Run, refuse, type Step } from '../change.ts';
+import { refuse, type Step } from '../change.ts';
 import { backupIn } from '../change-record.ts';
 import { confirm } from '../lock.ts';
 import type { Planned } from '../run.ts';
@@ -63,9 +62,9 @@ const findingsOf = ({ pauseSeconds, notes, differences }: Rehearsal): readonly s
 ];
 
 /** The volumes that this workload has left behind in its latest migration. */
-export async function keptBy({ context, options: { namespace, name } }: Run): Promise<MigrationSet | undefined> {
-  const kept = latestMigration(await setsIn(context, namespace), name);
-  return kept && nameOf(kept.workload) === name ? kept : undefined;
+export async function keptBy({ context, options }: MigrationRun): Promise<MigrationSet | undefined> {
+  const kept = latestMigration(await setsIn(context, options.namespace), options.name);
+  return kept && referenceTo(kept.workload) === subjectOf(options) ? kept : undefined;
 }
 
 /** `planned` has the volumes that an earlier run has kept, if that run did the cut-over. */

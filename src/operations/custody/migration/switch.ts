@@ -101,6 +101,21 @@ export async function checkSideServes(context: Context, namespace: string, workl
     );
 }
 
+/** @throws OperationError if manifests of neither side keep clients from the data that has replaced these volumes */
+export async function checkOwnManifests(context: Context, kept: MigrationSet): Promise<void> {
+  const { external, replaces } = kept.migration;
+  if (external) return;
+  const live = await liveVersionOf(context, kept.namespace, replacedIn(kept));
+  const hasOtherLayout = live !== null && !hasSameLayout(live, replacedIn(kept));
+  const services = (await liveBelongings(context, kept.namespace, replaces)).filter(isService);
+  const isCutOff = services.length > 0 && !services.some((each) => leadsTo(each, replaces));
+  if (!hasOtherLayout && !isCutOff) return;
+  const change = hasOtherLayout ? 'given it another image or data directory' : 'pointed its Services elsewhere';
+  throw new OperationError(
+    `${successorText(kept)} has its volumes, but another client has ${change}. Apply the manifests that belong to these volumes again`,
+  );
+}
+
 /**
  * Closes the external server that an outgoing set stands for, before any pod can start on the incoming volumes. The way
  * back matters most if that server has failed, so the user may accept that it stays open.
