@@ -159,6 +159,10 @@ export class Database {
       return this.notify();
     }
     const isAlone = ![...this.servers.keys()].some((each) => /^db-\d/.test(each));
+    // A follower that takes over from a leader that the user has stopped may lack the last writes.
+    const takesOver = name === 'db-0' && isAlone && this.leaderName !== name;
+    if (takesOver && this.setup.lags && !this.#lastStoppedByCommand.has(this.leaderName))
+      this.oracle.expect('accident');
     if (name === 'db-0' && (isAlone || this.setup.engine === 'files')) this.leaderName = name;
     const role = name === this.leaderName ? 'leader' : 'follower';
     const layout = pod.spec.containers[0].env.find((each) => each.name === 'LAYOUT')?.value ?? 'first';

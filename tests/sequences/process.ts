@@ -1,4 +1,5 @@
 // Runs a command as a process that can be killed, paused, interrupted or denied a permission.
+import { isHarm } from '../../src/operations/base/warning.ts';
 import { forbidden } from '../../src/schema/status.ts';
 import { isWrite } from '../rig/simulated/interrupt.ts';
 
@@ -12,6 +13,7 @@ export class Process {
   output = [];
   /** The reason codes of its warnings. */
   codes = [];
+  harms = [];
   /** The next command in a `member` or a `helper` hangs, for `forMs` or for good. */
   hang = null;
   /** A verb and a resource. */
@@ -129,6 +131,7 @@ export class Process {
   #print(progress) {
     if (progress.kind === 'step') this.currentStep = progress.step;
     if (progress.kind === 'warning' && progress.reason) this.codes.push(progress.reason);
+    if (progress.kind === 'warning' && isHarm(progress.category)) this.harms.push(progress.message);
     const text = progress.message ?? progress.reason ?? progress.description;
     if (text === undefined || text === this.output.at(-1)) return;
     this.output.push(text);

@@ -119,14 +119,16 @@ export class Sequence {
     return outcome;
   }
 
-  #judgeSuccess(command, result, before) {
+  #judgeSuccess(command, result, before, harms = []) {
     const { database, oracle } = this;
     // A replica may take hours to copy its leader. One that is not serving yet may be left to itself, with a warning.
     const isNamed = (member) =>
       !database.servers.get(member)?.data &&
       result.warnings.some((each) => each.includes(member.replace(/(?<=read)-\d/, '')));
     const areReadersBusy = database.object('core/configmaps', 'perdure-restore-db-read') !== null;
-    const after = this.#condition((member) => areReadersBusy || isNamed(member));
+    // A harm gives the exit status 2, which is no success.
+    const isReported = (member) => harms.some((each) => each.startsWith(`${member} `));
+    const after = this.#condition((member) => areReadersBusy || isNamed(member) || isReported(member));
     oracle.succeeded(command, { cause: CAUSES[command], before, after });
     if (result.restarts?.length > 0) oracle.restarted(command, database.serving?.data.rows);
   }
@@ -184,7 +186,7 @@ export class Sequence {
     if (status !== 'refused' && command in CAUSES) oracle.expect(CAUSES[command]);
     if (command in CAUSES && options.accept?.includes('broken-connections')) await scene.followLabels();
     if (status === 'completed' && command !== 'release' && beside.length === 0 && !this.isCrowded)
-      this.#judgeSuccess(command, result, before);
+      this.#judgeSuccess(command, result, before, process.harms);
     const hasDeadNode = troubles.includes('power-off') || troubles.includes('reboot');
     if (isAlone && fault === undefined && !hasDeadNode && !process.acceptsRisks && before.apart === null)
       await this.#judgeUndisturbed(step, status);

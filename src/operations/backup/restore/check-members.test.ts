@@ -8,7 +8,12 @@ const set = { apiVersion: 'apps/v1', kind: 'StatefulSet', metadata: { name: 'db'
 
 /** Returns the harms. Each reading of the clock is a minute later, so no demotion is awaited. */
 async function checked(...roles) {
-  const members = roles.map((role, at) => ({ name: `db-${at}`, role, ...(role === null && { silent: 'timeout' }) }));
+  const members = roles.map((role, at) => ({
+    name: `db-${at}`,
+    role,
+    ...(role === null && { silent: 'timeout' }),
+    ...(role === 'disconnected' && { role: 'follower', link: { known: true, value: { receiving: false } } }),
+  }));
   vi.mocked(queryWhole).mockResolvedValue({ members });
   const harms = [];
   let minutes = 0;
@@ -21,6 +26,9 @@ async function checked(...roles) {
 it('accepts one leader', async () => expect(await checked('leader', 'follower')).toEqual([]));
 
 it('fails if two members lead', () => expect(checked('leader', 'leader')).rejects.toThrow('all leaders but one'));
+
+it('is unconfirmed if a follower does not connect', async () =>
+  expect(await checked('leader', 'disconnected')).toEqual([expect.stringMatching(/^db-1 .* does not follow/)]));
 
 it('is unconfirmed if a member does not answer', async () =>
   expect(await checked('leader', null)).toEqual([expect.stringContaining('not known whether several lead')]));

@@ -1,6 +1,6 @@
 import { pause } from '../../base/context.ts';
 import { confirmServing } from '../../custody/swap/confirm.ts';
-import { whySplit } from '../../members/health.ts';
+import { isDisconnected, whySplit } from '../../members/health.ts';
 import { responds } from '../../members/verdicts.ts';
 import { queryWhole, workloadOf } from '../../workload/database.ts';
 import { liveVersionOf } from '../../workload/objects.ts';
@@ -37,22 +37,29 @@ export async function checkMembers({ context, target, found }: Run): Promise<voi
   context.harm('wrong-result', detail);
 }
 
-/** Time for a failover manager to demote a former leader. */
+/** Time for a failover manager to demote a former leader, and for a follower to connect. */
 const DEMOTION_MS = 30_000;
 const POLL_MS = 3000;
 
-/** Each member gets its own files back, so the files of a split database bring both its leaders back. */
+/** Each member gets its own files back. That brings back both leaders of a split database, and a broken follower. */
 export async function checkNotSplit({ context, target: { namespace, set }, found }: Run): Promise<void> {
   const live = (await liveVersionOf(context, namespace, set)) ?? set;
   const { profile } = await workloadOf(context, live);
   for (const end = context.clock.monotonic() + DEMOTION_MS; ; await pause(context, POLL_MS)) {
     const data = profile && (await queryWhole(context, live, profile));
     const split = data && whySplit(data);
+    const apart = data?.members.filter(isDisconnected) ?? [];
+    const isSettling = Boolean(split) || apart.length > 0;
+    if (isSettling && context.clock.monotonic() < end) continue;
     const isUnread = profile !== undefined && !data?.members.every(responds);
     if (!split && isUnread)
       context.harm('wrong-result', 'not every member has answered, so it is not known whether several lead');
+    for (const { name } of split ? [] : apart)
+      context.harm(
+        'wrong-result',
+        `${name} has its files back, but does not follow the leader. See: perdure why pod/${name} -n ${namespace}`,
+      );
     if (!split) return;
-    if (context.clock.monotonic() < end) continue;
     const detail = `${split.message}. To keep this data, run the restore again with --no-verify, and rebuild all leaders but one`;
     throw new CheckFailed([...found.checks, { name: 'members', proves: 'placement', result: 'failed', detail }]);
   }
