@@ -10,6 +10,7 @@ import { volumeOf } from '../../custody/swap/rebind.ts';
 import { stopReplicaSets, warnOfStoppedReplicas } from '../../custody/swap/replica-sets.ts';
 import { deleteTemporary, discardStaged } from '../../custody/swap/staged.ts';
 import { recordOutgoing, swapVolumes } from '../../custody/swap/swap.ts';
+import { whyCannotSave } from '../../custody/swap/volatile-data.ts';
 import type { Swap, WorkloadSet } from '../../custody/volume-sets/set.ts';
 import { commandFor, NO_BACKUPS, parkedName, unfinishedSwap } from '../../custody/volume-sets/set.ts';
 import { createSet, finishSwap, setsIn } from '../../custody/volume-sets/store.ts';
@@ -105,7 +106,10 @@ export async function abortSwap({ context, target, journal }: Run, stays: boolea
   try {
     // The restored workload could not be seen to stop, so neither its data nor the former would serve when its node returns.
     const restored = journal.state.phase === 'committed' && !stays ? await currentOf(context, target) : null;
-    const obstacle = restored && (await whyCannotStop(context, podsOf(restored, await podsIn(context, namespace))));
+    const obstacle =
+      restored &&
+      ((await whyCannotStop(context, podsOf(restored, await podsIn(context, namespace)))) ??
+        (await whyCannotSave(context, restored)));
     if (obstacle) context.warn('unfinished', obstacle);
     if (stays || obstacle) {
       await warnOfStoppedReplicas(context, namespace, nameOf(set));

@@ -1,7 +1,6 @@
 // Finds the other workloads in the namespace that use the password.
 import { CRON_JOBS, DAEMON_SETS, DEPLOYMENTS, JOBS, PODS, STATEFUL_SETS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
-import { ENGINES } from '../../accounts/engines.ts';
 import { accountsOf } from '../../accounts/find.ts';
 import { isSameKey, keyText, readSources } from '../../accounts/sources.ts';
 import { referencesOf } from '../../base/facts/references.ts';

@@ -7,6 +7,7 @@ import type { Pod, StatefulSet } from '../../base/observed.ts';
 import { listed } from '../../base/text.ts';
 import { backupMethodOf } from '../../databases/backup-methods.ts';
 import { containerFor, type DataProfile, type MemberFacts, PROFILES } from '../../members/index.ts';
+import { responds } from '../../members/verdicts.ts';
 import { clusterAccess } from '../../workload/cluster-access.ts';
 import { workloadOf } from '../../workload/database.ts';
 import { liveVersionOf, nameOf } from '../../workload/objects.ts';
@@ -88,3 +89,14 @@ export const whyStopMayLoseData = (context: Context, kept: Kept): Promise<string
     context.signal.throwIfAborted();
     return `it is not known where the database keeps its data (${message})`;
   });
+
+/** Returns a reason if clients may be writing to the memory of a member that does not answer, and so cannot be saved. */
+export async function whyCannotSave(context: Context, set: StatefulSet): Promise<string | undefined> {
+  const { profile } = await workloadOf(context, set);
+  if (profile?.saveBeforeStop === undefined) return undefined;
+  const ready = runningPods(set, await podsIn(context, set.metadata.namespace ?? '')).filter(isReady);
+  if (ready.length === 0) return undefined;
+  const { members } = await clusterAccess(context, set, profile).facts();
+  const silent = members.find((each) => !responds(each) && ready.some((pod) => nameOf(pod) === each.name));
+  return silent && `${silent.name} is Ready, but cannot be saved (${silent.silent}), so a stop may lose writes`;
+}
