@@ -1,5 +1,4 @@
 import { OperationError } from '../../../base/context.ts';
-import { listed } from '../../../base/text.ts';
 import type { SaveAccess, Saved } from '../../cluster-backup.ts';
 import type { Member } from '../verdicts.ts';
 import { LAYOUT, nodetool, snapshot } from './commands.ts';
