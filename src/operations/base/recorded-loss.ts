@@ -25,11 +25,18 @@ interface Losses {
 export const appliesTo = (volumes: readonly string[]) => (loss: Loss) =>
   loss.volumes.some((name) => volumes.includes(name));
 
+/** Nothing watches a leader between two commands, so new keys may have hidden its loss since. */
+function unwatched(known: KnownData): KnownData {
+  if (known.lost === undefined || known.items === undefined) return known;
+  const { run: _, ...lost } = known.lost;
+  return { ...known, lost };
+}
+
 /** The recorded losses of these volumes, as history of the StatefulSet that has them now. */
 export const lossesOn = ({ losses }: Losses, volumes: readonly string[], setUid: string): readonly KnownData[] =>
   losses
     .filter((loss) => appliesTo(volumes)(loss) && loss.delegatedTo !== setUid)
-    .flatMap(({ history }) => history.map((each) => ({ ...each, setUid })));
+    .flatMap(({ history }) => history.map((each) => ({ ...unwatched(each), setUid })));
 
 /** The losses of a StatefulSet's present volumes, if its ledger is among the observed objects. */
 export function observedLosses(set: StatefulSet, { beside = [], claims }: Observed): readonly KnownData[] {

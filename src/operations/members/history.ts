@@ -80,10 +80,11 @@ function recordAfter(
   } else {
     const key = `${member} ${term} ${identity.id}`;
     const loss = lossSince(known, leader, identity, data.votes);
+    const isStream = identity.of === 'stream';
     if (known.lost?.leader === key) {
       const { run: lastRun, ...lost } = known.lost;
+      if (loss !== null && (lastRun !== undefined || isStream)) return { ...known, lost: { ...lost, run } };
       if (lastRun === undefined) return known;
-      if (loss !== null) return { ...known, lost: { ...lost, run } };
       // The leader lost data earlier, but no longer appears to be behind. Either the data was recovered, or new writes
       // are hiding the loss. A recovery needs a restart. So if the same container is still running (`run`), keep the
       // loss on record.
@@ -91,7 +92,10 @@ function recordAfter(
     }
     if (loss !== null) return { ...known, lost: { ...loss, leader: key, run } };
     // A stream that continues the one with the loss has not recovered anything, however many keys it has by now.
-    if (identity.parent && known.lost?.leader.endsWith(` ${shortened(identity.parent.id)}`)) {
+    const continuesLoss = identity.parent && known.lost?.leader.endsWith(` ${shortened(identity.parent.id)}`);
+    // Nor has an unrelated one, unless the leader was seen to lack the keys just before. They may all be new.
+    const isUnrelated = isStream && identity.id !== known.identity && identity.parent?.id !== known.identity;
+    if (known.lost && (continuesLoss || (isUnrelated && known.lost.run === undefined))) {
       const { run: _, ...lost } = known.lost;
       return { ...known, lost: { ...lost, leader: key } };
     }

@@ -13,6 +13,7 @@ async function checked(...roles) {
     role,
     ...(role === null && { silent: 'timeout' }),
     ...(role === 'disconnected' && { role: 'follower', link: { known: true, value: { receiving: false } } }),
+    ...(role === 'unread' && { role: 'follower', link: { known: false, why: 'denied' } }),
   }));
   vi.mocked(queryWhole).mockResolvedValue({ members });
   const harms = [];
@@ -27,8 +28,8 @@ it('accepts one leader', async () => expect(await checked('leader', 'follower'))
 
 it('fails if two members lead', () => expect(checked('leader', 'leader')).rejects.toThrow('all leaders but one'));
 
-it('is unconfirmed if a follower does not connect', async () =>
-  expect(await checked('leader', 'disconnected')).toEqual([expect.stringMatching(/^db-1 .* does not follow/)]));
+it.each(['disconnected', 'unread'])('is unconfirmed if the link of a follower is %s', async (link) =>
+  expect(await checked('leader', link)).toEqual([expect.stringMatching(/^db-1 .* is not seen to follow/)]));
 
 it('is unconfirmed if a member does not answer', async () =>
   expect(await checked('leader', null)).toEqual([expect.stringContaining('not known whether several lead')]));

@@ -1,4 +1,5 @@
 import { pause } from '../../base/context.ts';
+import type { MemberFacts } from '../../base/member-facts.ts';
 import { confirmServing } from '../../custody/swap/confirm.ts';
 import { isDisconnected, whySplit } from '../../members/health.ts';
 import { responds } from '../../members/verdicts.ts';
@@ -41,6 +42,9 @@ export async function checkMembers({ context, target, found }: Run): Promise<voi
 const DEMOTION_MS = 30_000;
 const POLL_MS = 3000;
 
+const mayBeApart = (member: MemberFacts): boolean =>
+  isDisconnected(member) || (member.role === 'follower' && member.link?.known === false);
+
 /** Each member gets its own files back. That brings back both leaders of a split database, and a broken follower. */
 export async function checkNotSplit({ context, target: { namespace, set }, found }: Run): Promise<void> {
   const live = (await liveVersionOf(context, namespace, set)) ?? set;
@@ -48,7 +52,7 @@ export async function checkNotSplit({ context, target: { namespace, set }, found
   for (const end = context.clock.monotonic() + DEMOTION_MS; ; await pause(context, POLL_MS)) {
     const data = profile && (await queryWhole(context, live, profile));
     const split = data && whySplit(data);
-    const apart = data?.members.filter(isDisconnected) ?? [];
+    const apart = data?.members.filter(mayBeApart) ?? [];
     const isSettling = Boolean(split) || apart.length > 0;
     if (isSettling && context.clock.monotonic() < end) continue;
     const isUnread = profile !== undefined && !data?.members.every(responds);
@@ -57,7 +61,7 @@ export async function checkNotSplit({ context, target: { namespace, set }, found
     for (const { name } of split ? [] : apart)
       context.harm(
         'wrong-result',
-        `${name} has its files back, but does not follow the leader. See: perdure why pod/${name} -n ${namespace}`,
+        `${name} has its files back, but is not seen to follow the leader. See: perdure why pod/${name} -n ${namespace}`,
       );
     if (!split) return;
     const detail = `${split.message}. To keep this data, run the restore again with --no-verify, and rebuild all leaders but one`;

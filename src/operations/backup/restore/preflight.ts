@@ -2,9 +2,10 @@
 
 import { NAMESPACES } from '../../../client/resources.ts';
 import { type Context, failedTo, OperationError } from '../../base/context.ts';
-import { accepts } from '../../custody/risks.ts';
+import { accepts, refuseUnlessAccepted } from '../../custody/risks.ts';
+import { referenceTo } from '../../workload/workload.ts';
 import { warnOfDeniedDns } from './dns.ts';
-import { checkInPlace } from './in-place.ts';
+import { checkInPlace, currentOf } from './in-place.ts';
 import type { ModeName } from './mode.ts';
 import { checkPlace, checkVacant, type IsLeftOver } from './place.ts';
 import type { Request } from './request.ts';
@@ -43,11 +44,23 @@ const beforeCreating: Preflight = async (context, _request, target, isLeftOver) 
   await warnOfDeniedDns(context, target);
 };
 
+async function checkStartsAgain(context: Context, target: Target): Promise<void> {
+  if (target.set.spec.replicas !== 0) return;
+  const current = await currentOf(context, target);
+  if (current === null || current.spec.replicas === 0) return;
+  refuseUnlessAccepted(
+    context,
+    'downtime',
+    `the backup was taken while ${referenceTo(target.set)} was scaled to 0, so the restore would leave it stopped. Scale it to 0 first, and up again afterwards`,
+  );
+}
+
 const beforeReplacing: Preflight = async (context, { options, stored: { backup }, undoes }, target, isLeftOver) => {
   await checkInPlace(context, target, backup, isLeftOver);
   await warnOfDeniedDns(context, target);
   // A side effect must not keep the previous data from coming back.
   if (undoes !== undefined) return;
+  await checkStartsAgain(context, target);
   if (!accepts(options, 'replica-data')) await checkReplicaData(context, target);
   if (!accepts(options, 'other-server')) checkOtherServers(backup);
   await checkDependents(context, target);

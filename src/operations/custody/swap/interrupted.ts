@@ -2,21 +2,30 @@
 
 import type { Context } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';
-import { nameOf } from '../../workload/objects.ts';
+import { liveVersionOf, nameOf } from '../../workload/objects.ts';
 import type { RestoreRecord } from '../record.ts';
 import type { Recovery } from '../recover.ts';
 import { recoveryOf, remainsOf } from '../recover.ts';
+import { refuseUnlessAccepted } from '../risks.ts';
 import type { VolumeSet, WholeSet, WorkloadSet } from '../volume-sets/set.ts';
 import { commandFor, setName, unfinishedSwap } from '../volume-sets/set.ts';
 import { returnReplicaSets } from './replica-sets.ts';
 import { endOf, undoSwap } from './use-set.ts';
+import { whyCannotSave } from './volatile-data.ts';
 
 /** The volumes that a restore in place has replaced, or has begun to replace. */
 export const replacedSetIn = (sets: readonly VolumeSet[], { swap }: RestoreRecord): WorkloadSet | undefined =>
   sets.filter((each) => each.kind === 'workload').find(({ id }) => id === swap?.kept);
 
-/** Puts a volume set back into service after a restore or swap that did not finish. */
+/**
+ * Puts a volume set back into service after a restore or swap that did not finish.
+ * @throws OperationError if that would stop a server that may be taking writes, and cannot be saved
+ */
 export async function swapBack(context: Context, set: WholeSet): Promise<void> {
+  const live = await liveVersionOf(context, set.namespace, set.workload);
+  const mayStop = live !== null && live.metadata.uid !== set.workloadUid;
+  const unsaved = mayStop ? await whyCannotSave(context, live) : undefined;
+  if (unsaved !== undefined) refuseUnlessAccepted(context, 'volatile-data', unsaved);
   context.report({ kind: 'step', step: 'put-back', description: `return to the volumes ${setName(set)}` });
   // The database that is stopped may be too broken to save, and its volumes are kept.
   const kept = await undoSwap(
