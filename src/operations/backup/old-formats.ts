@@ -39,3 +39,12 @@ export function mayBeOfClaims({ status }: Backup, uids: readonly string[]): bool
 
 /** The IDs of the keys that an encrypted backup was written for. */
 export const recipientsOf = ({ spec }: Backup): readonly string[] | 'unknown' => spec.keyIds ?? 'unknown';
+
+/** Whether retention has to decide whose backup this is. */
+export const isUnowned = ({ spec }: Backup): boolean => spec.owner === undefined;
+
+/** Whether the values of any Secrets in this backup are in the clear, which is no reason to keep it. */
+export const mayExposeSecrets = ({ spec }: Backup): boolean => !spec.encryption;
+
+/** Whether a piece's measurement is in its description, instead of a file of its own. */
+export const hasInlineMeasurement = ({ status }: Backup): boolean => status.contents !== undefined;

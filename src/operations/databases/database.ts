@@ -93,6 +93,8 @@ export interface ManagedDatabase extends Database {
   readonly upgrade?: UpgradeDriver;
   readonly migration?: MigrationDriver;
   readonly diagnosis?: Diagnosis;
+  /** Prints a line for each stream of changes whose position another server keeps too, so that older data breaks it. */
+  readonly sharedPositions?: readonly string[];
   /** Keyed by profile name, because not every mode of a database supports password changes. */
   readonly accounts?: Readonly<Record<string, AccountDriver>>;
   /** Keyed by profile name. */

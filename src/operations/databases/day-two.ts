@@ -47,6 +47,7 @@ import { postgresqlSlots } from './postgresql/diagnosis/slots.ts';
 import { POSTGRESQL } from './postgresql/index.ts';
 import { postgresqlMigration } from './postgresql/migration/index.ts';
 import { postgresqlRestarts } from './postgresql/restart/index.ts';
+import { postgresqlSharedPositions } from './postgresql/shared-positions.ts';
 import { postgresqlVersions } from './postgresql/upgrade/index.ts';
 import { RABBITMQ } from './rabbitmq/index.ts';
 import { rabbitmqVersions } from './rabbitmq/upgrade/index.ts';
@@ -69,6 +70,7 @@ export const MANAGED: readonly ManagedDatabase[] = [
     ...postgresqlVersions,
     ...postgresqlRestarts,
     migration: postgresqlMigration,
+    sharedPositions: postgresqlSharedPositions,
     accounts: { postgresql: postgresqlAccounts },
     diagnosis: { ...postgresqlImage, slots: postgresqlSlots, client: postgresqlClient, log: postgresqlLog },
   },

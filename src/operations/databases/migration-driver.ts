@@ -87,8 +87,6 @@ export interface MigrationDriver {
   whyMoreOpen?(from: Description, to: Description): string | undefined;
   /** Why a server with these settings writes no log that could be shipped. */
   whyNoLog?(settings: Facts): string | undefined;
-  /** Prints a line for each stream of changes whose position another server keeps too, so that older data breaks it. */
-  readonly sharedPositions?: Command;
   /** Whether `adoption` rewrites files that this release could not read as they are. */
   adaptsFiles?(from: Release, to: Release): boolean;
   /** Why empty replicas cannot get the data from their primary. */

@@ -1,4 +1,5 @@
 // A piece is stored before its source is measured, so the measurement is a file that is added to it.
+
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { decrypt } from '../age/decrypt.ts';
@@ -6,6 +7,7 @@ import { encrypt } from '../age/encrypt.ts';
 import { readKeys } from '../age/keys.ts';
 import { readText } from '../documents.ts';
 import { type Backup, withoutObjects } from '../format.ts';
+import { hasInlineMeasurement } from '../old-formats.ts';
 import type { StoredBackup } from '../stored.ts';
 import type { BackupStore } from '../stores/store.ts';
 import type { Destination } from '../write.ts';
@@ -51,11 +53,11 @@ async function readMeasurement(store: BackupStore, name: string, keyFile?: strin
 }
 
 /**
- * Adds its measurement to a piece. Earlier releases have it in the description. A piece whose measurement is missing or
- * cannot be read counts as not measured, which verifies nothing and keeps nothing from being restored.
+ * Adds its measurement to a piece. A piece whose measurement is missing or cannot be read counts as not measured, which
+ * verifies nothing and keeps nothing from being restored.
  */
 export async function withMeasurement(store: BackupStore, piece: Backup, keyFile?: string): Promise<Backup> {
-  if (piece.status.contents !== undefined) return piece;
+  if (hasInlineMeasurement(piece)) return piece;
   return withStatus(piece, await readMeasurement(store, piece.metadata.name, keyFile).catch(() => ({})));
 }
 

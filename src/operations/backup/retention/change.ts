@@ -4,6 +4,7 @@
 import { hasHalved } from '../../base/fact.ts';
 import { databaseOf } from '../../databases/log/span.ts';
 import { type Backup, type Contents, type SavedVolume, sourceBytesOf } from '../format.ts';
+import { mayExposeSecrets } from '../old-formats.ts';
 import { NEEDS_KEY } from '../secret-outlines.ts';
 
 /** Why a backup does not replace an older one. */
@@ -136,9 +137,11 @@ const consistencyChange = (newer: Backup, older: Backup): Change | undefined =>
 /** The name of the single inventory entry that stands for all of an application's unused Secrets. */
 export const OTHER_SECRETS = 'other Secrets';
 
-function secretsChange(newer: Backup, { spec, status: { inventory } }: Backup): Change | undefined {
-  // An earlier release saved the values in the clear, which is no reason to keep its backup.
-  const omitted = newer.status.inventory?.notSaved.filter(({ reason }) => reason !== NEEDS_KEY || spec.encryption);
+function secretsChange(newer: Backup, older: Backup): Change | undefined {
+  const { inventory } = older.status;
+  const omitted = newer.status.inventory?.notSaved.filter(
+    ({ reason }) => reason !== NEEDS_KEY || !mayExposeSecrets(older),
+  );
   const lost = omitted?.find(({ name }) =>
     name === OTHER_SECRETS
       ? !inventory?.notSaved.some((each) => each.name === name)

@@ -1,5 +1,6 @@
 // Each backup has an owner: the BackupSchedule that took it, or the command line. Only its owner's retention deletes it.
 import type { Backup } from '../format.ts';
+import { isUnowned } from '../old-formats.ts';
 
 const COMMAND_LINE = 'command-line';
 export const scheduleOwner = (name: string): string => `schedule/${name}`;
@@ -18,11 +19,11 @@ export const owned = (backup: Backup, ownership: Ownership | undefined): Backup 
 });
 
 /**
- * Returns a test for whether a backup is subject to this owner's retention. Backups of earlier releases record no owner.
- * They go to a named owner unless it declines them, and to the command line only if `others` shows no named owner.
+ * Returns a test for whether a backup is subject to this owner's retention. Unowned backups go to a named owner
+ * unless it declines them, and to the command line only if `others` shows no named owner.
  */
 export function ownedBy(owner = COMMAND_LINE, others: readonly Backup[] = [], keepUnowned = false) {
-  const isAlone = others.every(({ spec }) => (spec.owner ?? owner) === owner);
+  const isAlone = others.every((each) => isUnowned(each) || each.spec.owner === owner);
   const inherits = !keepUnowned && (owner !== COMMAND_LINE || isAlone);
-  return ({ spec }: Backup): boolean => (spec.owner === undefined ? inherits : spec.owner === owner);
+  return (backup: Backup): boolean => (isUnowned(backup) ? inherits : backup.spec.owner === owner);
 }

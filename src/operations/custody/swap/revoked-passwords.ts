@@ -1,4 +1,4 @@
-// Kept volumes return with the Secrets that a migration or a restore has replaced, and so with the passwords of their time.
+// Kept volumes return with the Secrets that were replaced with them, and so with the passwords of their time.
 
 import type { KubeObject } from '../../../schema/object.ts';
 import { accountsOf } from '../../accounts/find.ts';

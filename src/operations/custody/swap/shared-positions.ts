@@ -1,7 +1,7 @@
 import { type Context, OperationError } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';
 import { listed } from '../../base/text.ts';
-import { migrationOf } from '../../databases/day-two.ts';
+import { managedBy } from '../../databases/day-two.ts';
 import { clusterAccess } from '../../workload/cluster-access.ts';
 import { workloadOf } from '../../workload/database.ts';
 import { flagFor } from '../risks.ts';
@@ -9,7 +9,7 @@ import { flagFor } from '../risks.ts';
 /** The streams of logical replication, as far as the members answer. None if the user has accepted a gap in them. */
 export async function sharedPositionsOf(context: Context, set: StatefulSet): Promise<readonly string[]> {
   const { profile } = await workloadOf(context, set);
-  const command = migrationOf(profile?.name)?.sharedPositions;
+  const command = managedBy(profile?.name)?.sharedPositions;
   if (profile === undefined || command === undefined || context.accepted?.includes('replication-progress')) return [];
   const session = await clusterAccess(context, set, profile).session();
   const answers = await Promise.allSettled(session.members.map((each) => session.exec(each, command)));

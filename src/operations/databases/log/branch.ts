@@ -27,7 +27,7 @@ export async function isSameBranch(
   if (last === undefined || last.to < mark.oldest) return true;
   const stored = await readSpan(last.name);
   if (stored === undefined) return false;
-  // Earlier releases recorded no digest.
+  // Only some logs have a digest.
   if (stored.digest === undefined) return true;
   return stored.digest !== '' && (await withDigest(member, log, stored)).digest === stored.digest;
 }

@@ -4,6 +4,7 @@ import { nextStart } from '../../postgresql/restart/next-start.ts';
 import { reconnect } from '../../postgresql/restart/reconnect.ts';
 import { settings } from '../../postgresql/restart/settings.ts';
 import { unreplicated } from '../../postgresql/restart/unlogged.ts';
+import { postgresqlSharedPositions } from '../../postgresql/shared-positions.ts';
 import { runsPatroni } from '../index.ts';
 
 /** The policy's `connection` may describe Patroni's REST API, so log in to PostgreSQL as the profile's query does. */
@@ -14,6 +15,7 @@ const withPodLogin = (command: readonly string[]): readonly string[] => ['sh', '
 
 export const patroniRestarts: Restarts = {
   isSupervised: runsPatroni,
+  sharedPositions: withPodLogin(postgresqlSharedPositions),
   restart: {
     patroni: {
       settings: { ...settings, command: withPodLogin(settings.command) },

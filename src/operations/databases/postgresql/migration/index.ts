@@ -96,7 +96,5 @@ export const postgresqlMigration: MigrationDriver = {
   whyMoreOpen: (from, to) => whyMoreOpen(hostRulesIn(from), hostRulesIn(to)),
   whyNoLog: (settings) => (settings.get('wal_level') === 'minimal' ? 'wal_level is minimal' : undefined),
   setsUpReplica: /pg_basebackup|primary_conninfo|replication_mode|(master|primary)_host/i,
-  sharedPositions: psql(`select 'subscription ' || subname from pg_subscription
-    union all select 'replication slot ' || slot_name from pg_replication_slots where slot_type = 'logical' and not temporary`),
   dump: postgresqlDump,
 };
