@@ -2,7 +2,7 @@
 // gets the stop signal from its entrypoint. That loses what the server holds only in memory. So Perdure saves a member
 // or asks it what a crash would lose, signals the server itself if it lingers, and checks how it ended.
 import { type Context, OperationError } from '../base/context.ts';
-import { containersOf, graceSeconds, isTerminating } from '../base/facts/pod-facts.ts';
+import { containersOf, graceSeconds, isReady, isTerminating } from '../base/facts/pod-facts.ts';
 import type { MemberFacts } from '../base/member-facts.ts';
 import type { Pod } from '../base/observed.ts';
 import { listed, shortened } from '../base/text.ts';
@@ -16,6 +16,8 @@ import { flagFor } from './risks.ts';
 const SAVE_MS = 60 * 60_000;
 /** How long the question of what is at stake, with its checkpoint, may take. */
 const ASK_MS = 10 * 60_000;
+/** Other members are down during a renewed save, so it gets less time than the first. */
+const RENEW_MS = 60_000;
 const PATIENCE_MS = 3000;
 const SIGKILLED = 137;
 
@@ -183,7 +185,10 @@ export class MemberStop {
   async follow(): Promise<boolean> {
     if (this.#ending !== undefined) return true;
     const { pod, isGone } = await this.#look();
-    if (!isGone && !isTerminating(pod)) return false;
+    if (!isGone && !isTerminating(pod)) {
+      await this.#keepSealed(pod);
+      return false;
+    }
     const { running, terminated } =
       containersOf(pod).find(({ status }) => status?.name === this.#member.container)?.status?.state ?? {};
     if (!isGone && running !== undefined) {
@@ -197,6 +202,22 @@ export class MemberStop {
       isSealed: this.#context.clock.now() < (this.#prepared.sealedUntil ?? 0),
     };
     return true;
+  }
+
+  /** A leader's turn to stop may come late, as when an earlier member's node has died. Its writes must stay paused. */
+  async #keepSealed(pod: Pod): Promise<void> {
+    const { clock, signal } = this.#context;
+    const { savedAt, sealedUntil = 0 } = this.#prepared;
+    const wouldOutlast = sealedUntil - clock.now() > 1000 * (graceSeconds(pod) + MARGIN_SECONDS / 2);
+    if (savedAt === undefined || wouldOutlast || !isSaveOutdated(savedAt, clock.now()) || !isReady(pod)) return;
+    const member = this.#member;
+    const exec = (command: readonly string[]): Promise<string> => member.exec(command, RENEW_MS);
+    const renewed = await saveMember(this.#context, { ...member, exec }).catch(() => {
+      signal.throwIfAborted();
+      // The former seal stands, and `loss` reports a stop that outlasts it.
+      return sealedUntil;
+    });
+    this.#prepared = { ...this.#prepared, sealedUntil: renewed ?? sealedUntil, savedAt: clock.now() };
   }
 
   async #signalIfLingering(pod: Pod): Promise<void> {
