@@ -316,8 +316,9 @@ export class Database {
     if (server.isLinked && role === 'follower' && this.leader) return this.oracle.excuse({ isQuiet: true });
     // The followers' copies do not count if they will be overwritten when the leader returns. A clean stop of all
     // members overwrites nothing.
-    this.ignoresFollowers =
-      this.isInMemory && role === 'leader' && this.leaderName === name && (wanted > 0 || exitCode !== 0);
+    const willBeReached = (this.object('apps/statefulsets', 'db')?.spec.serviceName ?? 'db') === 'db';
+    const overwritesFollowers = this.isInMemory && role === 'leader' && this.leaderName === name && willBeReached;
+    this.ignoresFollowers = overwritesFollowers && (wanted > 0 || exitCode !== 0);
     this.oracle.destroyed(`the memory or emptyDir of ${name}`, { isAccepted: this.acceptsLoss });
     this.ignoresFollowers = false;
   }

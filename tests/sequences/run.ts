@@ -163,6 +163,9 @@ export class Sequence {
     const before = this.#condition();
     before.down ??= stopping([database.leader]);
     before.apart ??= stopping([...database.servers.values()]);
+    // Any command finishes an interrupted one first, with the harm that the user has accepted for it.
+    if (this.unfinished.some(({ accept }) => accept?.includes('broken-connections')))
+      for (const field of ['down', 'apart']) before[field] ??= 'clients are about to be cut off';
     const beside = [];
     database.isDisturbed ||= fault !== undefined || before.down !== null;
     const process = new Process(scene, step, this.injector(fault, step, call, beside));
@@ -203,7 +206,7 @@ export class Sequence {
       oracle.serves(database.serving.data.rows);
     await Promise.all(beside);
     if (status === 'killed' || status === 'failed' || process.hasLock || fault?.kind === 'lose-response')
-      this.unfinished.push({ step: { ...step, fault: undefined }, call });
+      this.unfinished.push({ step: { ...step, fault: undefined }, call, accept: options.accept });
     this.output.push(...process.output);
     return { status, process };
   }

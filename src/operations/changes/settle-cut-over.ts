@@ -41,6 +41,7 @@ import { referenceTo } from '../workload/workload.ts';
 import type { Run } from './change.ts';
 import type { CutOver } from './change-record.ts';
 import { cutOverIn } from './change-record.ts';
+import { hasOnlyData } from './migrate/copy.ts';
 import { digestOf, isWhollyRead } from './volumes/copy.ts';
 import { withStallLimit } from './wait.ts';
 
@@ -68,9 +69,12 @@ async function compareWithCopy(run: Run, kept: WholeSet, { copy }: CutOver): Pro
   try {
     let result: Comparison = 'unchanged';
     for (const [index, [claim, digest]] of Object.entries(copied.digests).entries()) {
-      const side = { mover, path: posix.join(VOLUMES, `old-${index}`, copied.directory ?? '') };
+      const root = posix.join(VOLUMES, `old-${index}`);
+      const side = { mover, path: posix.join(root, copied.directory ?? '') };
       if ((await digestOf(side, copied.checksums === true)) !== digest) return 'may-differ';
       if (!(await isWhollyRead(run.context, claim, side))) result = 'partly-read';
+      // Manifests that were applied during the swap may have started an empty database in a directory of their own.
+      if (copied.directory && !(await hasOnlyData(run.context, claim, root, side))) result = 'partly-read';
     }
     return result;
   } finally {

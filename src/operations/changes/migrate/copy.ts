@@ -6,6 +6,7 @@ import type { StatefulSet } from '../../../api/generated/types/apps.ts';
 import { quantityValue } from '../../../base/quantity.ts';
 import { NETWORK_POLICIES } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
+import type { Context } from '../../base/context.ts';
 import { deniedConnection } from '../../base/facts/network-policies.ts';
 import type { PersistentVolumeClaim } from '../../base/observed.ts';
 import { unlessForbidden } from '../../base/reads.ts';
@@ -20,7 +21,16 @@ import { MOVER_LABEL } from '../../workload/pods/claims.ts';
 import { whyExclusive } from '../../workload/pods/exclusive.ts';
 import { helperAt } from '../../workload/transfer/member.ts';
 import { refuse } from '../change.ts';
-import { type Copy, checkRoom, copyLive, finishCopy, isWhollyRead, type Pass, SMALL_BYTES } from '../volumes/copy.ts';
+import {
+  type Copy,
+  checkRoom,
+  copyLive,
+  finishCopy,
+  isWhollyRead,
+  type Pass,
+  type Side,
+  SMALL_BYTES,
+} from '../volumes/copy.ts';
 import { offlineRisk, whyReaderWaits } from '../volumes/mover-room.ts';
 import { whyTooFull } from '../volumes/room.ts';
 import { withStallLimit } from '../wait.ts';
@@ -60,6 +70,17 @@ export interface DirectoryCopy {
 }
 
 const call = (...args: readonly string[]): readonly string[] => ['sh', '-c', compact(script), 'sh', ...args];
+
+/** Whether the volume at `root` has no files outside the `data` directory. Otherwise its copy does not supersede it. */
+export async function hasOnlyData(context: Context, claim: string, root: string, data: Side): Promise<boolean> {
+  const others = await data.mover.text(call('outside', root, data.path));
+  if (others === '') return true;
+  context.warn(
+    'guarded',
+    `claim ${claim} also has ${listed(others.trim().split('\n'))}, outside the data directory. That is not migrated, so releasing the old volume will need ${flagFor('only-copy')}`,
+  );
+  return false;
+}
 
 /** Copies while the source serves, and then calls `use`. */
 export async function withDirectoryCopy<T>(
@@ -116,18 +137,13 @@ export async function withDirectoryCopy<T>(
         const copy = early ?? (await connect());
         const digest = await finishCopy(context, copy, options.checksums === true);
         const { mover } = copy.from;
-        const [others, isRead] = await Promise.all([
-          mover.text(call('outside', root, from)),
+        const [isAlone, isRead] = await Promise.all([
+          hasOnlyData(context, old.claim, root, copy.from),
           isWhollyRead(context, old.claim, { mover, path: root }),
           writer.run(call('give', to, posix.join(VOLUMES, 'new', ends.dataPath))),
         ]);
-        if (others !== '')
-          context.warn(
-            'guarded',
-            `claim ${old.claim} also has ${listed(others.trim().split('\n'))}, outside the data directory. That is not migrated, so releasing the old volume will need ${flagFor('only-copy')}`,
-          );
         await stopMovers(true);
-        return { digest, isWhole: isRead && others === '' };
+        return { digest, isWhole: isRead && isAlone };
       },
     });
   } finally {

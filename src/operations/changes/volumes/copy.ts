@@ -27,7 +27,7 @@ const BUFFER_BYTES = 4 * 1024 * 1024;
  */
 type Mode = 'live' | 'exact';
 
-interface Side {
+export interface Side {
   readonly mover: Mover;
   readonly path: string;
 }
