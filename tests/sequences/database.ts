@@ -318,7 +318,8 @@ export class Database {
     // members overwrites nothing.
     const willBeReached = (this.object('apps/statefulsets', 'db')?.spec.serviceName ?? 'db') === 'db';
     const overwritesFollowers = this.isInMemory && role === 'leader' && this.leaderName === name && willBeReached;
-    this.ignoresFollowers = overwritesFollowers && (wanted > 0 || exitCode !== 0);
+    // If the user has deleted the leader's claim, its stop is not what loses the data.
+    this.ignoresFollowers = overwritesFollowers && !volume.isDoomed && (wanted > 0 || exitCode !== 0);
     this.oracle.destroyed(`the memory or emptyDir of ${name}`, { isAccepted: this.acceptsLoss });
     this.ignoresFollowers = false;
   }

@@ -28,6 +28,8 @@ class Migration extends Sequence {
   #plan({ command, pick, isRerun }) {
     const { scene, database } = this;
     const { home, kept, setup } = scene;
+    // The model has no Deployment that is loaded in its own pod, as one is whose claim is gone.
+    if (command === 'restore' && setup.fromDeployment && scene.hasDeletedData) return [];
     if (command === 'restore') return ['restore', restoring(scene, 'db', { safetyCopy: pick % 2 === 0 })];
     if (command === 'migrate') {
       if (!isRerun && scene.lock === undefined && home && scene.after(home))
@@ -94,7 +96,9 @@ class Migration extends Sequence {
       if (!hasWrites || volume === database.serving?.volume || this.#reported.has(volume)) continue;
       this.#reported.add(volume);
       const set = scene.kept.find(({ bindings }) => bindings.some((each) => each.volume?.name === volume.key));
-      oracle.strayKept(command, set?.name ?? volume.key, { isNamed: set !== undefined && printed.includes(set.name) });
+      const claim = database.all('core/persistentvolumeclaims').find(({ spec }) => spec.volumeName === volume.key);
+      const name = set?.name ?? claim?.metadata.name ?? volume.key;
+      oracle.strayKept(command, name, { isNamed: printed.includes(name) });
     }
   }
 

@@ -4,7 +4,7 @@ import { checkNotSplit } from './check-members.ts';
 
 vi.mock('../../workload/database.ts', () => ({ workloadOf: async () => ({ profile: {} }), queryWhole: vi.fn() }));
 
-const set = { apiVersion: 'apps/v1', kind: 'StatefulSet', metadata: { name: 'db' } };
+const set = { apiVersion: 'apps/v1', kind: 'StatefulSet', metadata: { name: 'db' }, spec: { replicas: 2 } };
 
 /** Returns the harms. Each reading of the clock is a minute later, so no demotion is awaited. */
 async function checked(...roles) {

@@ -3,8 +3,8 @@ import type { MemberFacts } from '../../base/member-facts.ts';
 import { confirmServing } from '../../custody/swap/confirm.ts';
 import { isDisconnected, whySplit } from '../../members/health.ts';
 import { responds } from '../../members/verdicts.ts';
-import { queryWhole, workloadOf } from '../../workload/database.ts';
-import { liveVersionOf } from '../../workload/objects.ts';
+import { queryWhole, relatedSets, workloadOf } from '../../workload/database.ts';
+import { liveVersionOf, nameOf } from '../../workload/objects.ts';
 import { CheckFailed } from './check-failed.ts';
 import type { Run } from './run.ts';
 
@@ -48,14 +48,16 @@ const mayBeApart = (member: MemberFacts): boolean =>
 /** Each member gets its own files back. That brings back both leaders of a split database, and a broken follower. */
 export async function checkNotSplit({ context, target: { namespace, set }, found }: Run): Promise<void> {
   const live = (await liveVersionOf(context, namespace, set)) ?? set;
+  const isAlone = (set.spec.replicas ?? 1) === 1 && (await relatedSets(context, namespace, nameOf(set))).length === 0;
+  if (isAlone) return;
   const { profile } = await workloadOf(context, live);
   for (const end = context.clock.monotonic() + DEMOTION_MS; ; await pause(context, POLL_MS)) {
     const data = profile && (await queryWhole(context, live, profile));
     const split = data && whySplit(data);
     const apart = data?.members.filter(mayBeApart) ?? [];
-    const isSettling = Boolean(split) || apart.length > 0;
+    const isUnread = profile !== undefined && !(data?.members.every(responds) && !data.absent?.length);
+    const isSettling = Boolean(split) || apart.length > 0 || isUnread;
     if (isSettling && context.clock.monotonic() < end) continue;
-    const isUnread = profile !== undefined && !data?.members.every(responds);
     if (!split && isUnread)
       context.harm('wrong-result', 'not every member has answered, so it is not known whether several lead');
     for (const { name } of split ? [] : apart)

@@ -200,7 +200,7 @@ const checkAllMembers: Steps = ({ target, verify }) => {
   const name = 'check-members';
   return isDatabase(target)
     ? when(replicas > 0, { name, description: 'check that the whole database serves', run: checkMembers })
-    : when(replicas > 1, { name, description: 'check that no two members lead', run: checkNotSplit });
+    : when(replicas > 0, { name, description: 'check that any replicas follow one leader', run: checkNotSplit });
 };
 
 const saveOldVolumes: Steps = ({ savesKeptVolumes }) =>

@@ -5,10 +5,14 @@ import { deepEqual } from '../../../base/json.ts';
 import { CONFIG_MAPS } from '../../../client/resources.ts';
 import { type Context, failedTo } from '../../base/context.ts';
 import type { ConfigMap, StatefulSet } from '../../base/observed.ts';
+import { reason } from '../../base/reason.ts';
+import { listed, namesOf } from '../../base/text.ts';
 import { detached, liveVersionOf, nameOf, putObject } from '../../workload/objects.ts';
 import type { Swap } from '../volume-sets/set.ts';
 import { recordName, setName } from '../volume-sets/set.ts';
 import { objectsOf } from '../volume-sets/store.ts';
+import { claimsIn } from './rebind.ts';
+import { claimsOfWorkload } from './stop.ts';
 
 /** A workload's spec, without the fields that `stopWorkload` changes. */
 const lastingSpec = ({ spec }: StatefulSet): object => ({
@@ -40,6 +44,18 @@ export async function saveIfRecreated(
     'next-step',
     `${nameOf(current)} was recreated with another spec during the swap, which replaces it. Its manifest is saved for as long as ${setName(outgoing)} is kept: kubectl get configmap ${recordName(outgoing)} -n ${namespace} -o jsonpath='{.data.${key}}'`,
   );
+  const swapped = [outgoing, incoming].flatMap(({ bindings }) => bindings.map(({ claim }) => nameOf(claim)));
+  const own = claimsOfWorkload(current, await claimsIn(context, namespace)).filter(({ spec }) => spec.volumeName);
+  const left = namesOf(own).filter((name) => !swapped.includes(name));
+  if (left.length > 0)
+    context.warn(
+      'guarded',
+      reason(
+        'StrayWritesKept',
+        { subject: nameOf(current), kept: left },
+        (p) => `${p.subject} started on other claims during an unfinished swap. Any writes stay on ${listed(p.kept)}`,
+      ),
+    );
 }
 
 const contentOf = ({ kind, metadata, data, binaryData }: ConfigMap): unknown => [kind, metadata.name, data, binaryData];
