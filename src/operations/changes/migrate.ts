@@ -5,6 +5,8 @@ import { DEPLOYMENTS, NAMESPACES, PODS, SECRETS, SERVICES, STATEFUL_SETS } from 
 import { commandLine } from '../base/commands.ts';
 import type { OperationContext } from '../base/context.ts';
 import { OperationError } from '../base/context.ts';
+import type { StatefulSet } from '../base/observed.ts';
+import { keyOfObject } from '../custody/migration/belongings.ts';
 import { waitingWorkloads } from '../custody/migration/reapplied.ts';
 import { checkNotMigrated, hasSameLayout, successorText } from '../custody/migration/sides.ts';
 import { whyNoRecordsFit } from '../custody/quota.ts';
@@ -43,8 +45,22 @@ async function checkPermissions({ context, options }: MigrationRun): Promise<voi
   if (why !== undefined) refuse(why);
 }
 
+/** Whether this command names the place where the database went when these volumes left service. */
+function asksForSuccessor(options: MigrateOptions, kept: MigrationSet): boolean {
+  const { external } = kept.migration;
+  if (options.manifests === undefined) return external?.service === serviceOf(options);
+  return !external && options.manifests.some((each) => keyOfObject(each) === keyOfObject(replacedIn(kept)));
+}
+
+/** Whether the workload that the command names has been applied again after its migration, and has no volume. */
+async function isReapplied({ context }: MigrationRun, set: StatefulSet, kept: MigrationSet): Promise<boolean> {
+  return (await waitingWorkloads(context, kept)).some(({ metadata }) => metadata.uid === set.metadata.uid);
+}
+
 /** Plans the check of a migration that an earlier run has made. */
 async function planCheck(run: MigrationRun, kept: MigrationSet, found: Findings): Promise<Planned> {
+  if (!asksForSuccessor(run.options, kept))
+    refuse(`the database of ${subjectOf(run.options)} was migrated to ${successorText(kept)}. Migrate that instead`);
   // A real run first takes back what the former manifests have changed, and fails afterwards.
   const isForeseen = run.options.dryRun && kept.migration.external === undefined;
   if (isForeseen && (await liveVersionOf(run.context, kept.namespace, replacedIn(kept))) === null)
@@ -60,8 +76,7 @@ async function plan(run: MigrationRun, interrupted: ChangeState | undefined, fou
   const kept = await keptBy(run);
   const hasCutOver = detailsOf(interrupted, 'migrate') !== undefined && interrupted!.keptVolumes.length > 0;
   if (hasCutOver) found.backup = backupIn(interrupted);
-  if (kept && (hasCutOver || set === null || (await waitingWorkloads(context, kept)).length > 0))
-    return planCheck(run, kept, found);
+  if (kept && (hasCutOver || set === null || (await isReapplied(run, set, kept)))) return planCheck(run, kept, found);
   if (set === null) refuse(`namespace ${options.namespace} has no ${subjectOf(options)}`);
   checkNotMigrated(await setsIn(context, options.namespace), set);
   await checkPermissions(run);

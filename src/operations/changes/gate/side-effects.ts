@@ -11,6 +11,7 @@ import { sideEffectOf } from '../../policy/data-gates.ts';
 import { byNextPod } from '../../policy/next-pod.ts';
 import { effectsOfRestart, isChoked, objectionsTo } from '../../policy/restart-effects.ts';
 import { dataImage, imageOf, type PolicySnapshot, reportOf } from '../../policy/snapshot.ts';
+import { whyCordoned } from '../../workload/pods/cordons.ts';
 import { type Run, refuse } from '../change.ts';
 import { whyNotEmpty } from '../set/dropped-files.ts';
 import { endsWithPod } from '../set/volatile-paths.ts';
@@ -109,7 +110,10 @@ export async function checkSideEffects(
 
 /** Like `checkSideEffects`, for a repair. It replaces the members' data, so only their new pods matter. */
 export async function checkNewPods(run: Run, view: View, members: readonly Member[]): Promise<readonly Note[]> {
-  return risksOf(run, await obstaclesToPods(run, view.snapshot.facts.set, members));
+  const { dangers, notes } = await obstaclesToPods(run, view.snapshot.facts.set, members);
+  const serving = members.find(isServing)?.pod;
+  const cordoned = serving ? await whyCordoned(run.context, serving, []) : null;
+  return risksOf(run, { dangers: cordoned === null ? dangers : [...dangers, cordoned], notes });
 }
 
 function risksOf(run: Run, found: SideEffects): readonly Note[] {

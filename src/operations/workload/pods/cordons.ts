@@ -21,7 +21,8 @@ export async function whyCordoned(
   const cordoned = nodes.filter(({ spec }) => spec?.unschedulable);
   if (cordoned.length === 0 || tolerates(pod, CORDON)) return null;
   const [{ name }, needed] = [pod.metadata, `a cordoned node (${listed(namesOf(cordoned))})`];
-  if (cordoned.length === nodes.length) return `${name} could not start again, because its volumes need ${needed}`;
+  const cause = volumes.length === 0 ? 'every node is cordoned' : `its volumes need ${needed}`;
+  if (cordoned.length === nodes.length) return `${name} could not start again, because ${cause}`;
   if (volumes.includes(null))
     warn('fallback', `a volume of ${name} cannot be read, so it is not known whether it needs ${needed}`);
   return null;
