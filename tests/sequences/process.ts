@@ -14,6 +14,12 @@ export class Process {
   /** The reason codes of its warnings. */
   codes = [];
   harms = [];
+
+  /** It has reported that clients cannot connect, so its exit status is 2. */
+  get isLockedOut() {
+    return this.harms.some(({ category }) => category === 'locked-out');
+  }
+
   /** The next command in a `member` or a `helper` hangs, for `forMs` or for good. */
   hang = null;
   /** A verb and a resource. */
@@ -131,7 +137,7 @@ export class Process {
   #print(progress) {
     if (progress.kind === 'step') this.currentStep = progress.step;
     if (progress.kind === 'warning' && progress.reason) this.codes.push(progress.reason);
-    if (progress.kind === 'warning' && isHarm(progress.category)) this.harms.push(progress.message);
+    if (progress.kind === 'warning' && isHarm(progress.category)) this.harms.push(progress);
     const text = progress.message ?? progress.reason ?? progress.description;
     if (text === undefined || text === this.output.at(-1)) return;
     this.output.push(text);

@@ -127,7 +127,7 @@ export class Sequence {
       result.warnings.some((each) => each.includes(member.replace(/(?<=read)-\d/, '')));
     const areReadersBusy = database.object('core/configmaps', 'perdure-restore-db-read') !== null;
     // A harm gives the exit status 2, which is no success.
-    const isReported = (member) => harms.some((each) => each.startsWith(`${member} `));
+    const isReported = (member) => harms.some(({ message }) => message.startsWith(`${member} `));
     const after = this.#condition((member) => areReadersBusy || isNamed(member) || isReported(member));
     oracle.succeeded(command, { cause: CAUSES[command], before, after });
     if (result.restarts?.length > 0) oracle.restarted(command, database.serving?.data.rows);
@@ -188,7 +188,8 @@ export class Sequence {
     if (status === 'failed' && beside.length === 0 && !this.isCrowded) judgeFailure?.();
     if (status !== 'refused' && command in CAUSES) oracle.expect(CAUSES[command]);
     if (command in CAUSES && options.accept?.includes('broken-connections')) await scene.followLabels();
-    if (status === 'completed' && command !== 'release' && beside.length === 0 && !this.isCrowded)
+    const isSuccess = status === 'completed' && !process.isLockedOut;
+    if (isSuccess && command !== 'release' && beside.length === 0 && !this.isCrowded)
       this.#judgeSuccess(command, result, before, process.harms);
     const hasDeadNode = troubles.includes('power-off') || troubles.includes('reboot');
     if (isAlone && fault === undefined && !hasDeadNode && !process.acceptsRisks && before.apart === null)

@@ -183,6 +183,14 @@ export function closedServices(state: DatabaseState): readonly string[] {
   });
 }
 
+/** Why no Service leads to the database, although its workload names one that has a selector. */
+export function whyUnreachable(serviceName: string | undefined, state: DatabaseState): string | undefined {
+  const governing = state.services.find(({ metadata }) => metadata.name === serviceName);
+  const hasSelector = Object.keys(governing?.spec.selector ?? {}).length > 0;
+  if (!hasSelector || state.services.some((each) => reaches(each, state))) return undefined;
+  return `neither Service ${serviceName} nor any other selects the database's pods. Apply the Services that belong to them`;
+}
+
 const namesOf = (services: readonly Service[]): readonly string[] =>
   services.map(({ metadata }) => metadata.name ?? '');
 

@@ -23,7 +23,7 @@ import {
   type VolumesOptions,
 } from './kept-volumes.ts';
 import { checkNoSuccessor, checkNotMigrated } from './migration/sides.ts';
-import { checkOwnManifests, checkSideServes } from './migration/switch.ts';
+import { checkLayoutKept, checkSideServes } from './migration/switch.ts';
 import type { RestoreRecord } from './record.ts';
 import { accepting, accepts, flagFor } from './risks.ts';
 import { confirmServing } from './swap/confirm.ts';
@@ -274,7 +274,7 @@ async function confirmUse(
   if (shortfall !== undefined)
     context.warn('next-step', `${shortfall.why} yet. See: perdure why ${workload} -n ${namespace}`);
   await checkSideServes(context, namespace, manifest);
-  if (kept?.kind === 'migration') await checkOwnManifests(context, kept);
+  if (kept?.kind === 'migration') await checkLayoutKept(context, kept);
   await recordReplaced(context, { namespace, workload: manifest });
   // A database that was down could not be asked beforehand.
   const streams = kept === undefined ? [] : await sharedPositionsOf(context, typed(manifest));

@@ -126,7 +126,7 @@ class Migration extends Sequence {
     // Without the record of a migration, `use` knows nothing of another chart that the user has applied.
     const isUnrelated = command === 'use' && scene.isMisapplied && !scene.kept.some(({ migration }) => migration);
     const isOvertaken = isUnrelated || process.isOvertaken || fault?.kind === 'pause' || scene.hasDeletedData;
-    if (status === 'completed' && !isOvertaken && (call.goal || isCalm))
+    if (status === 'completed' && !process.isLockedOut && !isOvertaken && (call.goal || isCalm))
       this.#judgeSuccess(command, call.goal, result.warnings);
     if (status === 'completed' && call.goal && !isOvertaken && process.writes > 2) this.#judgeStrays(command, result);
     if (isCalm && status !== 'completed' && scene.running.size === 0) {

@@ -101,18 +101,12 @@ export async function checkSideServes(context: Context, namespace: string, workl
     );
 }
 
-/** @throws OperationError if manifests of neither side keep clients from the data that has replaced these volumes */
-export async function checkOwnManifests(context: Context, kept: MigrationSet): Promise<void> {
-  const { external, replaces } = kept.migration;
-  if (external) return;
-  const live = await liveVersionOf(context, kept.namespace, replacedIn(kept));
-  const hasOtherLayout = live !== null && !hasSameLayout(live, replacedIn(kept));
-  const services = (await liveBelongings(context, kept.namespace, replaces)).filter(isService);
-  const isCutOff = services.length > 0 && !services.some((each) => leadsTo(each, replaces));
-  if (!hasOtherLayout && !isCutOff) return;
-  const change = hasOtherLayout ? 'given it another image or data directory' : 'pointed its Services elsewhere';
+/** @throws OperationError if the workload that has replaced these volumes now looks for its data elsewhere */
+export async function checkLayoutKept(context: Context, kept: MigrationSet): Promise<void> {
+  const live = kept.migration.external ? null : await liveVersionOf(context, kept.namespace, replacedIn(kept));
+  if (live === null || hasSameLayout(live, replacedIn(kept))) return;
   throw new OperationError(
-    `${successorText(kept)} has its volumes, but another client has ${change}. Apply the manifests that belong to these volumes again`,
+    `${successorText(kept)} has its volumes, but another client has given it another image or data directory. Apply the manifests that belong to these volumes again`,
   );
 }
 

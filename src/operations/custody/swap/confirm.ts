@@ -10,7 +10,14 @@ import { podsIn } from '../../workload/pods/claims.ts';
 import { stateOf } from '../../workload/pods/stuck.ts';
 import { isDeployment, podsOf, referenceTo } from '../../workload/workload.ts';
 import { readListeners } from '../listeners.ts';
-import { closedServices, type DatabaseState, podsBehindServices, wholeStanding, whyIncomplete } from '../outcome.ts';
+import {
+  closedServices,
+  type DatabaseState,
+  podsBehindServices,
+  wholeStanding,
+  whyIncomplete,
+  whyUnreachable,
+} from '../outcome.ts';
 import { recordRefilled, refillReplicaSets } from './replica-sets.ts';
 
 /** How long members get to start and connect. */
@@ -80,8 +87,11 @@ async function shortfallOf(
 }
 
 /** Only a warning, because it is not known which ports were open when this data last served. */
-async function warnOfClosedServices(context: Context, namespace: string, served: DatabaseState): Promise<void> {
-  let state = { ...served, services: await servicesIn(context, namespace) };
+async function warnOfClosedServices(context: Context, set: StatefulSet, served: DatabaseState): Promise<void> {
+  let state = { ...served, services: await servicesIn(context, set.metadata.namespace ?? '') };
+  const unreachable = whyUnreachable(set.spec.serviceName, state);
+  if (unreachable !== undefined && !context.accepted?.includes('broken-connections'))
+    context.harm('locked-out', unreachable);
   for (const end = context.clock.monotonic() + LISTENING_MS; ; await pause(context, POLL_MS)) {
     state = { ...state, listeners: await readListeners(context, podsBehindServices(state), state.listeners) };
     if (closedServices(state).length === 0 || context.clock.monotonic() > end) break;
@@ -109,7 +119,6 @@ export async function confirmServing(
   };
   const shortfall = await shortfallOf(context, read, { startingMs });
   if (shortfall === undefined) await recordRefilled(context, replicaSets);
-  if (shortfall === undefined || shortfall.isStarting)
-    await warnOfClosedServices(context, set.metadata.namespace ?? '', latest!);
+  if (shortfall === undefined || shortfall.isStarting) await warnOfClosedServices(context, live ?? set, latest!);
   return shortfall;
 }
