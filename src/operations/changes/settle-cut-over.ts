@@ -32,7 +32,7 @@ import {
   swapsAmong,
   volumeNames,
 } from '../custody/volume-sets/set.ts';
-import { finishSwap, forgetSecrets, setsIn } from '../custody/volume-sets/store.ts';
+import { finishSwap, forgetSecrets, forgetSet, setsIn } from '../custody/volume-sets/store.ts';
 import { Movers } from '../movers/mover.ts';
 import { VOLUMES } from '../movers/mover-pod.ts';
 import { addressOf, liveVersionOf, nameOf, restoreManagers, typed } from '../workload/objects.ts';
@@ -206,6 +206,21 @@ function warnOfUndo({ context }: Run, incoming: VolumeSet, kept: VolumeSet | und
   );
 }
 
+/** Whether another client has deleted the former workload with all its volumes, and no volume has a copy. */
+async function hasNothingLeft(context: Context, { incoming, outgoing }: Swap): Promise<boolean> {
+  const remaining = [...volumeNames(incoming), ...volumeNames(await withoutLost(context, outgoing))];
+  return remaining.length === 0 && (await liveVersionOf(context, outgoing.namespace, outgoing.workload)) === null;
+}
+
+/** An undo would start an empty database in the place of the real one. */
+async function endWithoutData(context: Context, { incoming, outgoing }: Swap): Promise<void> {
+  for (const each of [outgoing, incoming]) await forgetSet(context, each);
+  context.harm(
+    'lost-data',
+    `another client has deleted ${referenceTo(typed(outgoing.workload))} and its volumes before the migration had ended. Restore its latest backup`,
+  );
+}
+
 async function endSwap(run: Run, cutOver: CutOver, incoming: WholeSet, swap: Swap | undefined): Promise<void> {
   const { context, journal } = run;
   const { created, token } = journal.state;
@@ -218,6 +233,7 @@ async function endSwap(run: Run, cutOver: CutOver, incoming: WholeSet, swap: Swa
   if (recovery === 'finish') return startNewVersion(run, swap!, cutOver);
   // The copy no longer counts, so that a later run does not go forward from a half-finished undo.
   await journal.save({ replacement: { kind: 'cut-over', phase: 'preparing', id: incoming.id } });
+  if (recovery === 'undo' && (await hasNothingLeft(context, swap!))) return endWithoutData(context, swap!);
   if (recovery === 'undo') return warnOfUndo(run, incoming, await undoSwap(context, swap!.outgoing, incoming.reason));
   if (recovery === 'discard') await releaseSet(context, incoming, neverServed(incoming));
   warnOfUndo(run, incoming, recovery === 'leave' ? incoming : undefined);

@@ -126,17 +126,24 @@ export async function checkNoSuccessor(context: Context, namespace: string, work
     (each) => each.metadata.labels?.[VOLUME_SET_LABEL] === undefined && originsOf(each).includes(reference),
   );
   const service = claim ? undefined : await externalHeirOf(context, namespace, reference);
-  if (claim === undefined && service === undefined) return;
-  const hasClaim =
-    claim !== undefined &&
-    volumesOf(set, firstMember(set)).some((each) => each.persistentVolumeClaim?.claimName === nameOf(claim));
+  const refusal = (heir: string, more = ''): OperationError =>
+    new OperationError(
+      `nothing was changed: this data is from before ${reference} was migrated to ${heir}, and would start a second database. To read it, restore a backup into another namespace${more}`,
+    );
+  // The former manifests may have been applied again, so a running workload does not show that the database is back.
+  if (service !== undefined)
+    throw refusal(
+      `svc/${service}`,
+      `. If that server is no longer in use: kubectl annotate svc ${service} -n ${namespace} ${ORIGINS_ANNOTATION}-`,
+    );
+  if (claim === undefined) return;
+  const hasClaim = volumesOf(set, firstMember(set)).some(
+    (each) => each.persistentVolumeClaim?.claimName === nameOf(claim),
+  );
   const live = await liveVersionOf(context, namespace, workload);
   const isInService = live !== null && hasSameLayout(live, workload);
   const isClaimFree = hasClaim && holdersOf([nameOf(claim)], await podsIn(context, namespace)).length === 0;
-  if (!isInService && !isClaimFree)
-    throw new OperationError(
-      `nothing was changed: this data is from before ${reference} was migrated to ${claim ? `claim ${nameOf(claim)}` : `svc/${service}`}, and would start a second database. To read it, restore a backup into another namespace`,
-    );
+  if (!isInService && !isClaimFree) throw refusal(`claim ${nameOf(claim)}`);
 }
 
 /**
