@@ -208,8 +208,8 @@ function warnOfUndo({ context }: Run, incoming: VolumeSet, kept: VolumeSet | und
 
 /** Whether another client has deleted the former workload with all its volumes, and no volume has a copy. */
 async function hasNothingLeft(context: Context, { incoming, outgoing }: Swap): Promise<boolean> {
-  const remaining = [...volumeNames(incoming), ...volumeNames(await withoutLost(context, outgoing))];
-  return remaining.length === 0 && (await liveVersionOf(context, outgoing.namespace, outgoing.workload)) === null;
+  if (volumeNames(incoming).length > 0 || volumeNames(await withoutLost(context, outgoing)).length > 0) return false;
+  return (await liveVersionOf(context, outgoing.namespace, outgoing.workload)) === null;
 }
 
 /** An undo would start an empty database in the place of the real one. */

@@ -4,7 +4,7 @@ import { rfc3339Micro } from '../../../base/time.ts';
 import type { Pod } from '../../base/observed.ts';
 import { isMarked } from '../../custody/created.ts';
 import { holdClaimNames } from '../../custody/migration/placeholders.ts';
-import { withOrigin } from '../../custody/migration/sides.ts';
+import { hasSameLayout, withOrigin } from '../../custody/migration/sides.ts';
 import { retain } from '../../custody/swap/rebind.ts';
 import { stopWorkload } from '../../custody/swap/stop.ts';
 import { newSetId, recordOutgoing } from '../../custody/swap/swap.ts';
@@ -12,7 +12,7 @@ import type { Migration, MigrationSet, Swap } from '../../custody/volume-sets/se
 import { createSet } from '../../custody/volume-sets/store.ts';
 import { detached, liveVersionOf } from '../../workload/objects.ts';
 import { referenceTo } from '../../workload/workload.ts';
-import type { Run } from '../change.ts';
+import { type Run, refuse } from '../change.ts';
 import { startedAgain } from '../settle-cut-over.ts';
 import type { MigrationRun } from './options.ts';
 import { protectOtherData } from './replicas.ts';
@@ -55,6 +55,9 @@ export async function stopSource(run: MigrationRun, source: Source, given: Incom
   const details = { id: newSetId(context, 'old'), reason: `before its migration to ${to}`, objects: incoming.objects };
   const isHelper = (pod: Pod): boolean => isMarked(pod, journal.state.token);
   const outgoing = (await recordOutgoing(context, incoming, details, isHelper)) as MigrationSet;
+  // The way back starts the recorded workload, so it must be the one that has this data.
+  if (!hasSameLayout(outgoing.workload, source.set))
+    refuse(`${referenceTo(source.set)} was updated after the plan was made. Run the command again`);
   await protectOtherData(run, source, outgoing);
   await retain(context, outgoing.bindings);
   await holdClaimNames(context, incoming);
