@@ -34,10 +34,12 @@ export async function departingSet(context: Context, incoming: MigrationSet, fie
   const { namespace, migration } = incoming;
   const { bindings, objects } = fields;
   const own = await Promise.all(
-    migration.replaces.map(async (part) => ({
-      ...part,
-      workload: (await liveVersionOf(context, namespace, part.workload)) ?? part.workload,
-    })),
+    migration.replaces.map(async (part) => {
+      // A second read could give the record two versions of the primary.
+      const isPrimary = keyOfObject(part.workload) === keyOfObject(fields.workload);
+      const live = isPrimary ? fields.workload : await liveVersionOf(context, namespace, part.workload);
+      return { ...part, workload: live ?? part.workload };
+    }),
   );
   const all = [...objects, ...(await liveBelongings(context, namespace, own)).map(detached)];
   const policy = await readPolicyOf(context.client, namespace, nameOf(replacedIn(incoming))).catch(unlessForbidden);
