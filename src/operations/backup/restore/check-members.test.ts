@@ -1,8 +1,13 @@
 import { expect, it, vi } from 'vitest';
+import { StatusError } from '../../../schema/status.ts';
 import { queryWhole } from '../../workload/database.ts';
 import { checkNotSplit } from './check-members.ts';
 
-vi.mock('../../workload/database.ts', () => ({ workloadOf: async () => ({ profile: {} }), queryWhole: vi.fn() }));
+vi.mock('../../workload/database.ts', () => ({
+  workloadOf: async () => ({ profile: {} }),
+  queryWhole: vi.fn(),
+  relatedSets: async () => [],
+}));
 
 const set = { apiVersion: 'apps/v1', kind: 'StatefulSet', metadata: { name: 'db' }, spec: { replicas: 2 } };
 
@@ -33,3 +38,12 @@ it.each(['disconnected', 'unread'])('is unconfirmed if the link of a follower is
 
 it('is unconfirmed if a member does not answer', async () =>
   expect(await checked('leader', null)).toEqual([expect.stringContaining('not known whether several lead')]));
+
+it('is unconfirmed if the read replicas of a single member cannot be listed', async () => {
+  const harms = [];
+  const single = { ...set, spec: { replicas: 1 } };
+  const list = () => Promise.reject(new StatusError(403, 'Forbidden', 'denied'));
+  const context = { client: { get: async () => single, list }, harm: (_, text) => harms.push(text) };
+  await checkNotSplit({ context, target: { namespace: 'shop', set: single } });
+  expect(harms).toEqual([expect.stringContaining('may not list StatefulSets')]);
+});

@@ -1,5 +1,6 @@
 import { pause } from '../../base/context.ts';
 import type { MemberFacts } from '../../base/member-facts.ts';
+import { readAll, unlessForbidden } from '../../base/reads.ts';
 import { confirmServing } from '../../custody/swap/confirm.ts';
 import { isDisconnected, whySplit } from '../../members/health.ts';
 import { responds } from '../../members/verdicts.ts';
@@ -49,7 +50,12 @@ const mayBeApart = (member: MemberFacts): boolean =>
 export async function checkNotSplit({ context, target: { namespace, set }, found }: Run): Promise<void> {
   const live = (await liveVersionOf(context, namespace, set)) ?? set;
   const isAlone = (set.spec.replicas ?? 1) === 1 && (await relatedSets(context, namespace, nameOf(set))).length === 0;
-  if (isAlone) return;
+  if (isAlone) {
+    const sets = await readAll(context.client, 'StatefulSet', namespace).catch(unlessForbidden);
+    if (sets === null)
+      context.harm('wrong-result', 'you may not list StatefulSets, so it is not known whether read replicas follow');
+    return;
+  }
   const { profile } = await workloadOf(context, live);
   for (const end = context.clock.monotonic() + DEMOTION_MS; ; await pause(context, POLL_MS)) {
     const data = profile && (await queryWhole(context, live, profile));
