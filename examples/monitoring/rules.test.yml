@@ -252,6 +252,21 @@ tests:
 
   - interval: 1m
     input_series:
+      - { series: 'perdure_policy_can_fail_over{namespace="n",policy="db"}', values: "1x2 0x12 1x3" }
+    alert_rule_test:
+      - { eval_time: 12m, alertname: CannotFailOver, exp_alerts: [] }
+      - eval_time: 14m
+        alertname: CannotFailOver
+        exp_alerts:
+          - exp_labels: { severity: warning, namespace: n, policy: db }
+            exp_annotations:
+              runbook_url: "docs/alerts.md#cannotfailover"
+              summary: No standby of DataPolicy n/db is known to be able to take over
+              description: kubectl -n n describe datapolicy db
+      - { eval_time: 17m, alertname: CannotFailOver, exp_alerts: [] }
+
+  - interval: 1m
+    input_series:
       - { series: 'perdure_operator_leader{pod="a"}', values: "_x2 0x4 1x5" }
     alert_rule_test:
       - { eval_time: 4m, alertname: PerdureOperatorMissing, exp_alerts: [] }

@@ -154,6 +154,15 @@ groups:
           description: "kubectl -n {{ $labels.namespace }} describe datapolicy {{ $labels.policy }}"
           runbook_url: docs/alerts.md#datapolicyunguarded
 
+      - alert: CannotFailOver
+        expr: max by (namespace, policy) (perdure_policy_can_fail_over) == 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "No standby of DataPolicy {{ $labels.namespace }}/{{ $labels.policy }} is known to be able to take over"
+          description: "kubectl -n {{ $labels.namespace }} describe datapolicy {{ $labels.policy }}"
+          runbook_url: docs/alerts.md#cannotfailover
+
       # Only "perdure up" has perdure_store_revision, and it needs no operator.
       - alert: PerdureOperatorMissing
         expr: absent(perdure_operator_leader == 1) unless on () perdure_store_revision

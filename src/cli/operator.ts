@@ -59,8 +59,8 @@ async function operate(options: ReachOptions & OperatorOptions, command: Command
     if (line) process.stdout.write(`${new Date().toISOString()} ${line}\n`);
   };
   try {
-    const { releaseSets, runOperator } = await import('../operations/operator/index.ts');
-    if (options.release) return await releaseSets({ client, onProgress });
+    const { releaseAll, runOperator } = await import('../operations/operator/index.ts');
+    if (options.release) return await releaseAll({ client, onProgress });
     for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => stop.abort());
     await runOperator({
       ...{ client, clock: systemClock, signal: stop.signal, onProgress },

@@ -20,6 +20,24 @@ const settingLines = (settings: ProtectPlan['settings'] = []): readonly string[]
     })),
   );
 
+function failoverLines(plan: ProtectPlan['armsFailover']): readonly string[] {
+  if (plan === undefined) return [];
+  const { leader, standbys, waitMs, leftOut } = plan;
+  const cost =
+    waitMs === null
+      ? 'The cost of that could not be measured'
+      : `That adds ${waitMs.toFixed(1)} ms to a commit, as measured now`;
+  const alone =
+    standbys.length === 1
+      ? [`If ${standbys[0]} stops, commits pause until the operator ends the wait. A second standby avoids that.`]
+      : [];
+  return [
+    `For failover, each commit on ${leader} will wait until ${standbys.join(' or ')} has it on disk. ${cost}. No pod restarts.`,
+    ...alone,
+    ...bullets('These members cannot take over:', leftOut),
+  ];
+}
+
 function keyLines(key: ProtectPlan['key']): readonly string[] {
   if (key === undefined) return [];
   const { file, secret, writesFile, createsSecret } = key;
@@ -77,6 +95,7 @@ export const planLines = (plan: ProtectPlan, isVerbose: boolean): readonly strin
     : []),
   ...(plan.addsLog ? [`BackupSchedule ${plan.schedule} gets the log schedule "${plan.addsLog}".`] : []),
   ...(plan.schedule === null ? [] : [`BackupSchedule ${plan.schedule} will run now, unless it is suspended.`]),
+  ...failoverLines(plan.armsFailover),
   ...summaryLines(plan),
 ];
 
@@ -94,6 +113,7 @@ export function resultLines(result: ProtectResult): readonly string[] {
     `${SHORT[kind]}/${name} in namespace ${namespace}:`,
     `  rollouts   ${gated(gatesRollouts)}`,
     `  drains     ${gated(gatesDrains)}`,
+    ...(result.failover ? [`  failover   ${result.failover.state}: ${result.failover.message}`] : []),
     `  backup     ${backupText(backup)}`,
     ...(backup?.logSchedule
       ? [`  log        shipped and replayed; point-in-time recovery, with runs at "${backup.logSchedule}"`]

@@ -66,6 +66,11 @@ export function registerProtect(program: Command): void {
       '--allow-movers',
       'let the Jobs create pods even if no backup needs one, so that large backups bypass the API server',
     )
+    .option(
+      '--failover',
+      'make commits wait for a standby, and let the operator replace a lost leader; PostgreSQL only',
+    )
+    .option('--no-failover', 'turn failover off again')
     .option('--gate-owned', 'also gate a StatefulSet that another operator controls')
     .option('--dry-run', 'print the plan, and change nothing; -o yaml prints only the objects, for Git')
     .option('-v, --verbose', 'include the YAML of the objects in the plan')

@@ -6,6 +6,7 @@ import type { InformerFactory } from '../client/informer-factory.ts';
 import type { Connection } from '../client/kubeconfig.ts';
 import { STATEFUL_SETS } from '../client/resources.ts';
 import { DATA_POLICIES } from '../operations/base/data-policy.ts';
+import { isMarkedForFailover } from '../operations/base/failover.ts';
 import { watchedJournalOf } from '../operations/base/watched-journal.ts';
 import { updateCrds } from '../operations/crds/outdated.ts';
 import { followsManifest } from '../operations/growth/settings.ts';
@@ -27,22 +28,41 @@ export interface DataPoliciesOptions {
   readonly onError?: ((controller: string, key: string, error: unknown) => void) | undefined;
 }
 
-/** Loads the recovery of dead commands once a command asks for it. Returns a function that stops it. */
-function followCommands(options: RecoveryOptions): () => void {
+type Start = (options: RecoveryOptions) => () => void;
+
+/** Loads a controller once a DataPolicy or StatefulSet needs it. Returns a function that stops it. */
+function onDemand(
+  options: RecoveryOptions,
+  needs: (object: KubeObject) => boolean,
+  load: () => Promise<Start>,
+): () => void {
   let loading: Promise<() => void> | undefined;
-  const load = async () => (await import('../operations/recovery/controller.ts')).startRecovery(options);
-  const add = (policy: KubeObject): void => {
-    if (loading !== undefined || watchedJournalOf(policy) === undefined) return;
-    loading = load();
+  const add = (object: KubeObject): void => {
+    if (loading !== undefined || !needs(object)) return;
+    loading = load().then((start) => start(options));
     loading.catch((error: unknown) => options.onError?.('', error));
   };
-  options.informers.informer(DATA_POLICIES).on({ add, update: add });
+  for (const resource of [DATA_POLICIES, STATEFUL_SETS]) options.informers.informer(resource).on({ add, update: add });
   return () =>
     void loading?.then(
       (stop) => stop(),
       () => {},
     );
 }
+
+const followCommands = (options: RecoveryOptions): (() => void) =>
+  onDemand(
+    options,
+    (object) => watchedJournalOf(object) !== undefined,
+    async () => (await import('../operations/recovery/controller.ts')).startRecovery,
+  );
+
+const followFailover = (options: RecoveryOptions): (() => void) =>
+  onDemand(
+    options,
+    (object) => object.spec?.failover !== undefined || isMarkedForFailover(object),
+    async () => (await import('../operations/recovery/failover/controller.ts')).startFailover,
+  );
 
 /**
  * Runs the DataPolicy controller and its admission guard. The guard slows every write, so both are loaded only when the
@@ -87,8 +107,10 @@ export async function followDataPolicies(options: DataPoliciesOptions): Promise<
         (await import('../operations/custody/left-claims.ts')).claimKeeper({ client: http, clock })(left),
     });
     const stopRecovery = followCommands({ client: http, informers, clock, onError: onFailure });
+    const stopFailover = followFailover({ client: http, informers, clock, onError: onFailure });
     end = () => {
       stopRecovery();
+      stopFailover();
       policies.stop();
       http.close();
     };
@@ -110,7 +132,7 @@ export async function followDataPolicies(options: DataPoliciesOptions): Promise<
   await Promise.all([policies.start(), sets.start()]);
   policies.on({ add: start });
   sets.on({
-    add: (set) => void ((isPartitionManaged(set) || followsManifest(set)) && start()),
+    add: (set) => void ((isPartitionManaged(set) || isMarkedForFailover(set) || followsManifest(set)) && start()),
     update: (set) => void (followsManifest(set) && start()),
   });
   return () => {

@@ -152,6 +152,7 @@ describe('architecture', () => {
       'custody',
       'movers',
       'backup',
+      'failover',
       'changes',
       'recovery',
       'growth',

@@ -218,6 +218,13 @@ spec:
                       required:
                         - prometheus
                         - metrics
+                failover:
+                  description: What happens when the leader of a PostgreSQL database is lost.
+                  type: object
+                  properties:
+                    enabled:
+                      description: Make commits wait for a standby, and let the operator promote one in place of a lost leader.
+                      type: boolean
                 certificates:
                   description: What happens when a certificate in one of the pod's Secrets is renewed.
                   type: object
@@ -812,6 +819,59 @@ spec:
                         description: When it was queried.
                         type: string
                         format: date-time
+                failover:
+                  description: The standbys that commits wait for. The condition CanFailOver summarizes it.
+                  type: object
+                  properties:
+                    leader:
+                      description: The pod that the workload starts as the leader.
+                      type: string
+                    term:
+                      description: Increases before each change of the wait, and before each promotion.
+                      type: integer
+                      format: int64
+                    firstTerm:
+                      description: The term since which the leader has had its present data.
+                      type: integer
+                      format: int64
+                    armed:
+                      description: Every acknowledged commit is on one of the standbys, and no other server can acknowledge one.
+                      type: boolean
+                    standbys:
+                      description: The standbys that a failover has to detach.
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          member:
+                            description: The name of the pod.
+                            type: string
+                          name:
+                            description: The name under which it acknowledges commits.
+                            type: string
+                          claimUid:
+                            description: The UID of its claim.
+                            type: string
+                    identity:
+                      description: The database's system identifier.
+                      type: string
+                    timeline:
+                      description: The leader's timeline.
+                      type: integer
+                      format: int64
+                    port:
+                      description: The leader's port.
+                      type: integer
+                    revision:
+                      description: The revision of the last leader pod that served.
+                      type: string
+                    formerAddress:
+                      description: The leader's address before the last promotion.
+                      type: string
+                    observedAt:
+                      description: When the operator last checked it. CanFailOver is unknown 3 minutes later.
+                      type: string
+                      format: date-time
                 leader:
                   description: The last known leader. Set while roles are labelled.
                   type: object
@@ -880,13 +940,13 @@ spec:
                         description: The command that overrides the hold once.
                         type: string
                 conditions:
-                  description: Settled is true when nothing is left to do. ServicesKept is true when the role Services exist. Healthy is true when every member answered and the database has no problem. Guarded is present, and false, while the webhooks do not cover the policy. Ready, Reconciling and Stalled summarize them for GitOps tools.
+                  description: Settled is true when nothing is left to do. ServicesKept is true when the role Services exist. Healthy is true when every member answered and the database has no problem. CanFailOver is present while failover is enabled. Guarded is present, and false, while the webhooks do not cover the policy. Ready, Reconciling and Stalled summarize them for GitOps tools.
                   type: array
                   items:
                     type: object
                     properties:
                       type:
-                        description: Settled, ServicesKept, Healthy, Guarded, Ready, Reconciling or Stalled.
+                        description: Settled, ServicesKept, Healthy, CanFailOver, Guarded, Ready, Reconciling or Stalled.
                         type: string
                       status:
                         description: True or False. Healthy and Ready can also be Unknown.

@@ -1,4 +1,4 @@
-# After the operator is removed, this returns the rollouts of its StatefulSets to Kubernetes.
+# After the operator is removed, this returns the rollouts of its StatefulSets to Kubernetes, and turns failover off.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -14,7 +14,11 @@ metadata:
 rules:
   - apiGroups: [apps]
     resources: [statefulsets]
-    verbs: [list, patch]
+    verbs: [get, list, patch]
+  # To end the wait for standbys of the databases that had failover.
+  - { apiGroups: [""], resources: [pods], verbs: [get, list] }
+  - { apiGroups: [""], resources: [pods/exec], verbs: [get, create] }
+  - { apiGroups: [""], resources: [persistentvolumeclaims, configmaps], verbs: [get] }
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

@@ -1,6 +1,7 @@
 import { compareText, isRecord } from '../../base/json.ts';
 import type { KubeObject, ResourceId } from '../../schema/object.ts';
 import { type AnalysisSpec, type AnalysisStatus, analysisSpec } from './analysis.ts';
+import type { FailoverStatus } from './failover.ts';
 import type { KnownData, MemberFacts } from './member-facts.ts';
 import { type Params, type Reason, reason } from './reason.ts';
 import { type ScaleUpSpec, type ScaleUpStatus, scaleUpSpec } from './scale-up.ts';
@@ -103,6 +104,8 @@ export interface PolicySpec {
   readonly allowUnchecked: boolean;
   readonly analysis?: AnalysisSpec | undefined;
   readonly scaleUp?: ScaleUpSpec | undefined;
+  /** Commits wait for a standby, and the operator replaces a leader that is lost. */
+  readonly failsOver: boolean;
   /** Present if renewed certificates are to be reloaded. */
   readonly certificates?: { readonly restart: boolean } | undefined;
 }
@@ -345,6 +348,7 @@ export interface PolicyStatus extends StoredReason {
   readonly action?: ActionStatus;
   readonly scaleUp?: ScaleUpStatus;
   readonly analysis?: AnalysisStatus;
+  readonly failover?: FailoverStatus;
   readonly formerMembers?: readonly FormerMember[];
   readonly renewals?: readonly Renewal[];
   /** The profile's `afterRollout` is still to run. */
@@ -429,6 +433,7 @@ export function policySpec(policy: KubeObject | undefined): PolicySpec {
     allowUnchecked: rollout.allowUnchecked === true,
     analysis: analysisSpec(rollout.analysis),
     scaleUp: scaleUpSpec(given.scaleUp),
+    failsOver: isRecord(given.failover) && given.failover.enabled === true,
     certificates: certificates.reload === true ? { restart: certificates.restart !== false } : undefined,
   };
 }

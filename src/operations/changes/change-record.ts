@@ -10,6 +10,7 @@ import type { Standing } from '../custody/outcome.ts';
 import type { OperationRecord } from '../custody/record.ts';
 import type { MemberSet, Swap } from '../custody/volume-sets/set.ts';
 import type { ChangedId } from '../databases/converter.ts';
+import type { AnyPromotion } from './promotion/record.ts';
 
 /**
  * The member that a change is taking down. The member may still be running, be prepared for a restart, or have stopped.
@@ -56,7 +57,11 @@ export type CutOver = { readonly kind: 'cut-over'; readonly id: string } & (
   | { readonly phase: 'committed'; readonly copy: FinishedCopy | undefined }
 );
 
-export type Replacement = MemberSwap | CutOver | { readonly kind: 'password'; readonly phase: 'committed' };
+export type Replacement =
+  | MemberSwap
+  | CutOver
+  | AnyPromotion
+  | { readonly kind: 'password'; readonly phase: 'committed' };
 
 export type CheckLogin = Pick<Connection, 'username' | 'secret'>;
 
@@ -66,6 +71,7 @@ interface DetailsByOperation {
   readonly resize: object;
   readonly rebuild: object;
   readonly use: object;
+  readonly failover: object;
   readonly switchover: {
     /** The leader that was asked to step down. */
     readonly formerLeader: string | undefined;

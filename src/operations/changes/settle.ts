@@ -10,6 +10,7 @@ import type { Run } from './change.ts';
 import { podNamed, release } from './gate/hold.ts';
 import { endDisruption } from './gate/restart.ts';
 import { look } from './gate/view.ts';
+import { settlePromotion } from './promotion/finish.ts';
 import { settleSet } from './set/replace.ts';
 import { settleCutOver } from './settle-cut-over.ts';
 import { settleManagers } from './upgrade/rolling.ts';
@@ -53,6 +54,7 @@ export async function settle(run: Run, onceStarted?: () => Promise<void>): Promi
   await settleManagers(run);
   await settleCutOver(run);
   await settleSwap(run);
+  await settlePromotion(run);
   await release(run);
   await onceStarted?.();
   // Delete in reverse order of creation, so that pods are deleted before the claims that they mount.

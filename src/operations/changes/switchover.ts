@@ -15,12 +15,13 @@ import { allMembers } from '../policy/sets.ts';
 import { leadersOf, type PolicySnapshot, reportOf, whyUnhealthy } from '../policy/snapshot.ts';
 import { type ChangeOptions, type ChangeResult, memberOf, NO_WORK, type Run, refuse, type Work } from './change.ts';
 import { changeMembers } from './change-members.ts';
-import { detailsOf, noteDetails } from './change-record.ts';
+import { type ChangeState, detailsOf, noteDetails } from './change-record.ts';
 import { complete, requestSwitchover, untilSucceeded } from './gate/actions.ts';
 import { whyBusy } from './gate/judge.ts';
 import { rereadIfUnhealthy } from './gate/patience.ts';
 import { endDisruption, untilHealthy } from './gate/restart.ts';
 import { databaseOf, look, type View } from './gate/view.ts';
+import { planPromotion } from './promotion/plan.ts';
 import { waitUntil } from './wait.ts';
 
 export interface SwitchoverOptions extends ChangeOptions {
@@ -42,8 +43,12 @@ function whyUnsupported({ profile, data, facts }: PolicySnapshot): string {
   const manager = failoverManagerOf(facts.set, name);
   if (manager !== undefined)
     return `the profile ${name} has no switchover. Ask ${manager}, which manages this set's failover`;
-  const { failoverManager } = restartOf(name);
-  const remedy = failoverManager === undefined ? '' : `. Run it with ${failoverManager}`;
+  const { failoverManager, standbys } = restartOf(name);
+  const ofManager = failoverManager === undefined ? '' : `. Run it with ${failoverManager}`;
+  const remedy =
+    standbys === undefined
+      ? ofManager
+      : `. First run: perdure protect sts/${facts.name} -n ${facts.namespace} --failover`;
   return `this ${name} set takes its roles from its own configuration, so clients would not follow a new leader, and the old one would lead again after a restart${remedy}`;
 }
 
@@ -136,7 +141,15 @@ export function planSwitchover(
   };
 }
 
-/** Asks a healthy database to change its leader. Perdure promotes no member itself. @throws OperationError */
+/** Whether an interrupted run of this command has already promoted a standby. */
+const isOver = (earlier: ChangeState | undefined): boolean =>
+  detailsOf(earlier, 'switchover')?.formerLeader !== undefined || earlier?.details.operation === 'failover';
+
+/**
+ * Asks a healthy database to change its leader. If its DataPolicy has failover, Perdure promotes a standby itself, and
+ * restarts the leader's pod on that standby's volume.
+ * @throws OperationError
+ */
 export async function switchover(options: SwitchoverOptions, context: OperationContext): Promise<ChangeResult> {
   const { name, to } = options;
   const outcome: Outcome = {};
@@ -145,6 +158,10 @@ export async function switchover(options: SwitchoverOptions, context: OperationC
     needsHealth: true,
     command: commandLine(`switchover sts/${name}`, options, { to }),
     async plan(run, view, earlier) {
+      if (view.snapshot.spec.failsOver && restartOf(view.snapshot.profile?.name).standbys !== undefined) {
+        outcome.leader = view.snapshot.status.failover?.leader ?? '';
+        return isOver(earlier) ? NO_WORK : planPromotion(run, view, to);
+      }
       const work = planSwitchover(view, to, detailsOf(earlier, 'switchover')?.formerLeader, outcome);
       const loss = work === NO_WORK ? undefined : await databaseOf(run).lossInSwitchover(view, outcome.leader!);
       return loss === undefined ? work : refuse(loss);

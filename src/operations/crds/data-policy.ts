@@ -110,6 +110,9 @@ const spec = object('How the StatefulSet is rolled out, drained and scaled down.
     ),
     analysis,
   }),
+  failover: object('What happens when the leader of a PostgreSQL database is lost.', {
+    enabled: flag('Make commits wait for a standby, and let the operator promote one in place of a lost leader.'),
+  }),
   certificates: object("What happens when a certificate in one of the pod's Secrets is renewed.", {
     reload: flag('Make the server reload it, and check that it is presented to clients.'),
     restart: flag('Restart a member, through the gates of an eviction, if a reload has no effect. Default true.'),
@@ -333,6 +336,23 @@ const status = observedStatus('What the policy is doing.', {
     silent: text('The error, if the query failed.'),
     observedAt: time('When it was queried.'),
   }),
+  failover: object('The standbys that commits wait for. The condition CanFailOver summarizes it.', {
+    leader: text('The pod that the workload starts as the leader.'),
+    term: integer('Increases before each change of the wait, and before each promotion.', { format: 'int64' }),
+    firstTerm: integer('The term since which the leader has had its present data.', { format: 'int64' }),
+    armed: flag('Every acknowledged commit is on one of the standbys, and no other server can acknowledge one.'),
+    standbys: listOf('The standbys that a failover has to detach.', {
+      member: text('The name of the pod.'),
+      name: text('The name under which it acknowledges commits.'),
+      claimUid: text('The UID of its claim.'),
+    }),
+    identity: text("The database's system identifier."),
+    timeline: integer("The leader's timeline.", { format: 'int64' }),
+    port: integer("The leader's port."),
+    revision: text('The revision of the last leader pod that served.'),
+    formerAddress: text("The leader's address before the last promotion."),
+    observedAt: time('When the operator last checked it. CanFailOver is unknown 3 minutes later.'),
+  }),
   leader: object('The last known leader. Set while roles are labelled.', {
     member: text('The name of the pod.'),
     term: integer('Its term.', { format: 'int64' }),
@@ -353,9 +373,9 @@ const status = observedStatus('What the policy is doing.', {
   }),
   conditions: {
     ...listOf(
-      'Settled is true when nothing is left to do. ServicesKept is true when the role Services exist. Healthy is true when every member answered and the database has no problem. Guarded is present, and false, while the webhooks do not cover the policy. Ready, Reconciling and Stalled summarize them for GitOps tools.',
+      'Settled is true when nothing is left to do. ServicesKept is true when the role Services exist. Healthy is true when every member answered and the database has no problem. CanFailOver is present while failover is enabled. Guarded is present, and false, while the webhooks do not cover the policy. Ready, Reconciling and Stalled summarize them for GitOps tools.',
       {
-        type: text('Settled, ServicesKept, Healthy, Guarded, Ready, Reconciling or Stalled.'),
+        type: text('Settled, ServicesKept, Healthy, CanFailOver, Guarded, Ready, Reconciling or Stalled.'),
         status: text('True or False. Healthy and Ready can also be Unknown.'),
         reason: text(
           'For Settled, the phase. For ServicesKept, Kept or Failed. For Healthy, the reason of the most severe problem. For the others, the reason of the phase or of that problem.',

@@ -63,6 +63,10 @@ export const RISKS = {
     harm: 'A recorded loss of data is accepted for good, also in a DataPolicy. Followers may then discard the lost writes.',
     commands: 'every change',
   },
+  'lost-commits': {
+    harm: 'A standby replaces a leader that does not answer, although it may lack acknowledged commits. If the old leader still runs, it may go on acknowledging commits until its node reaches the API server again. Its volume is kept.',
+    commands: '`switchover`',
+  },
   'only-copy': {
     harm: 'Kept volumes are deleted although they may hold the only copy of some data.',
     commands: '`volumes release`',

@@ -20,7 +20,7 @@ export interface Peer {
   readonly outdated: boolean;
 }
 
-interface ExecOptions {
+export interface ExecOptions {
   /** Sent to standard input. */
   readonly input?: string;
   /** Default: the connection's timeout for a query, and at least 30 s for an action. */

@@ -1,2 +1,2 @@
-export { type ReleaseOptions, releaseSets } from './release.ts';
+export { type ReleaseOptions, releaseAll, releaseSets } from './release.ts';
 export { type OperatorOptions, runOperator } from './run.ts';

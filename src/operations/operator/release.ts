@@ -3,7 +3,8 @@ import { keyOf } from '../../client/meta.ts';
 import { STATEFUL_SETS } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { isStatus } from '../../schema/status.ts';
-import { OperationError, type Progress } from '../base/context.ts';
+import { contextOf, lending, type OperationContext, OperationError, type Progress } from '../base/context.ts';
+import { disarmAll } from '../failover/disarm.ts';
 import { isPartitionManaged, partitionOf, releasePartition } from '../policy/partition.ts';
 
 export interface ReleaseOptions {
@@ -52,4 +53,10 @@ export async function releaseSets(options: ReleaseOptions): Promise<void> {
       `StatefulSets in the middle of a rollout keep their partition. To continue their rollouts without any gate:${commands.join('')}`,
     );
   log('no partition of the operator is left');
+}
+
+/** All that a removed operator leaves to do. A failure to end a database's wait does not keep the partitions. */
+export async function releaseAll(given: OperationContext): Promise<void> {
+  const context = lending(contextOf(given));
+  await disarmAll(context).finally(() => releaseSets({ client: context.client, onProgress: context.report }));
 }

@@ -17,6 +17,7 @@ import { DATA_POLICIES, DataPolicies, type DataPoliciesOptions } from '../policy
 import { mayHoldRemovals } from '../policy/orphaned.ts';
 import { setKeysOf } from '../policy/policy-index.ts';
 import { startRecovery } from '../recovery/controller.ts';
+import { startFailover } from '../recovery/failover/controller.ts';
 import { checkCaches } from './cache-check.ts';
 import {
   missingConfigurations,
@@ -69,6 +70,7 @@ export function startTerm(options: TermOptions): Pick<DataPolicies, 'stop' | 'wr
   const schedules = startSchedules({ ...options, informers });
   const stopGrowth = startGrowth({ ...options, informers });
   const stopRecovery = startRecovery({ client, clock, informers, onError });
+  const stopFailover = startFailover({ client, clock, informers, onError });
   const stopChecks = checkCaches({ client, clock, informers, onStale });
   const stopFailClosed = servesWebhook ? keepFailClosed(options, informers, policies, schedules) : undefined;
   return {
@@ -84,6 +86,7 @@ export function startTerm(options: TermOptions): Pick<DataPolicies, 'stop' | 'wr
       schedules.stop();
       stopGrowth();
       stopRecovery();
+      stopFailover();
       informers.stop();
     },
   };

@@ -193,7 +193,7 @@ export class DataPolicies {
   }
 
   writeMetrics(text: MetricsText): void {
-    if (!this.#stopped) writePolicyMetrics(text, this.#policies.list());
+    if (!this.#stopped) writePolicyMetrics(text, this.#policies.list(), this.#options.clock.now());
   }
 
   stop(): void {

@@ -24,6 +24,7 @@ import { type Begun, beginRestart, needsCopy, withRestart } from './leader-resta
 import { isLost, isTaintEviction } from './lost-node.ts';
 import { continueCommand, holdsRemoval } from './orphaned.ts';
 import { isPartitionManaged } from './partition.ts';
+import { whySwitchesFirst } from './pinned-leader.ts';
 import { indexBySet } from './policy-index.ts';
 import { PolicyReader, type PolicyTarget, stateOf } from './reader.ts';
 import { about, gate, progress } from './reasons.ts';
@@ -34,7 +35,7 @@ import { SlowQueries } from './slow-queries.ts';
 import { getsOtherRevision, type ObjectSnapshot, type PolicySnapshot } from './snapshot.ts';
 import { withAnswers, withEvents, withPhase } from './status.ts';
 import { judgeStop, judgeWithoutQuery, type StopRequest, type Verdict } from './stop.ts';
-import { isStoppedByChange, whyBudgetRefuses } from './stop-context.ts';
+import { isStoppedByChange, isStoppedByPromotion, whyBudgetRefuses } from './stop-context.ts';
 import { storeEvent, storeStatus, storeSwitchover } from './store.ts';
 import { admitWorkload } from './succession/admit.ts';
 import { whyAddsEmptyServer } from './succession/new-members.ts';
@@ -190,6 +191,7 @@ export class Guard {
       if (target === null) return this.#judgeOrphan(write, setName);
       const pod = target.pods.find((each) => each.metadata.uid === metadata.uid);
       if (pod === undefined) return;
+      if (write.kind === 'delete' && (await isStoppedByPromotion(this.#options.client, pod, target.snapshot))) return;
       // A terminating PVC disappears with its pod, so `withClaimsOf` reports it as a risk. Skip that check if a user
       // deletes the pod directly. Deleting a PVC and then its pod is how users discard a volume on purpose.
       const isDeliberate = write.kind === 'delete' && !request.byController;
@@ -237,7 +239,9 @@ export class Guard {
         write.kind === 'evict' && verdict.kind === 'switchover' && followerToEvictFirst(verdict.switchover, placed);
       return member ? { kind: 'refused', why: gate.FollowerOnCordonedNode({ member }) } : verdict;
     }
-    return draft;
+    const isDrained = draft.kind === 'allowed' && write.kind === 'evict';
+    const why = isDrained ? await whySwitchesFirst(this.#database, found, pod) : null;
+    return why === null ? draft : { kind: 'refused', why };
   }
 
   /**

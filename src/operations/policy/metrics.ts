@@ -7,10 +7,11 @@ import {
   type MemberStatus,
   type PolicyStatus,
 } from '../base/data-policy.ts';
+import { failoverCondition } from '../base/failover.ts';
 
 /** The labels and value of a sample. An undefined value is not written, so that unknown is never taken for 0. */
 type Sample = readonly [MetricLabels, number | boolean | undefined];
-type Samples = (status: PolicyStatus) => readonly Sample[];
+type Samples = (status: PolicyStatus, now: number) => readonly Sample[];
 
 const PHASES = ['Settled', 'Updating', 'Waiting', 'Held', 'Paused'];
 
@@ -60,6 +61,14 @@ const GAUGES: readonly (readonly [string, string, Samples])[] = [
     ({ conditions = [] }) => conditions.filter(({ type }) => type === 'Guarded').map(({ reason }) => [{ reason }, 1]),
   ],
   [
+    'policy_can_fail_over',
+    'Present while failover is enabled: 1 if a standby is known to be able to take over, and otherwise 0.',
+    (status, now) => {
+      const condition = failoverCondition(status, now);
+      return condition === undefined ? [] : [[{}, condition.status === 'True']];
+    },
+  ],
+  [
     'policy_action_start_time_seconds',
     'When the long action in progress started.',
     ofActions(({ since }) => parseTime(since) / 1000),
@@ -103,12 +112,12 @@ const GAUGES: readonly (readonly [string, string, Samples])[] = [
 ];
 
 /** Writes Prometheus metrics from the policies' statuses. A scrape never queries a database member. */
-export function writePolicyMetrics(text: MetricsText, policies: readonly DataPolicy[]): void {
+export function writePolicyMetrics(text: MetricsText, policies: readonly DataPolicy[], now: number): void {
   for (const [name, help, samples] of GAUGES) {
     text.family(`perdure_${name}`, 'gauge', help);
     for (const { metadata, status = {} } of policies) {
       const policy = { namespace: metadata.namespace ?? '', policy: metadata.name ?? '' };
-      for (const [labels, value] of samples(status))
+      for (const [labels, value] of samples(status, now))
         if (value !== undefined) text.sample({ ...policy, ...labels }, Number(value));
     }
   }

@@ -111,6 +111,9 @@ export const gate = reasons({
     p.isFollower
       ? `a switchover from ${p.from} is in progress, and may promote it. Try again in a few seconds`
       : `it is the leader; a switchover to ${p.to} has been requested. Try again in a few seconds`,
+  SwitchingVolumes: (p: { loss?: string | undefined }) =>
+    p.loss ??
+    "it is the leader, and its volume cannot leave the node. The operator is restarting it on a standby's volume. Try again in a few seconds",
   NotReplicated: (_: None) => 'the members do not replicate each other, so no other has its data',
   LeaderCannotLeave: (p: { candidate: string }) => `it is the leader. Make ${p.candidate} the leader first`,
   ImageOlderThanData: (p: Formats) =>
@@ -240,8 +243,10 @@ export const progress = reasons({
   SwitchoverFailed: (p: Switchover & { error?: string }) =>
     `the switchover from ${p.from} to ${p.to} failed${detail(p.error)}`,
   SwitchoverComplete: (p: LeaderChange) => `${p.to} took over from ${p.from} as the leader${inShard(p)}`,
-  Failover: (p: LeaderChange & { afterStop?: boolean }) =>
-    `failover: ${p.to} replaced ${p.from} as the leader${inShard(p)}${p.afterStop ? `, after ${p.from} was stopped` : '; the policy did not request it'}`,
+  Failover: (p: LeaderChange & { afterStop?: boolean; cause?: string }) =>
+    p.cause !== undefined
+      ? `failover: ${p.from} ${p.cause}, so it was restarted on the volume of ${p.to}`
+      : `failover: ${p.to} replaced ${p.from} as the leader${inShard(p)}${p.afterStop ? `, after ${p.from} was stopped` : '; the policy did not request it'}`,
   RestartUnprotected: (p: Member & { error: string }) =>
     `if ${p.member} starts with other data, its restart may not be reversible: ${p.error}`,
   RestartCopyKept: (p: Member & { path: string; source: string }) =>

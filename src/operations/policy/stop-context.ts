@@ -2,12 +2,13 @@
 import type { Client } from '../../client/client.ts';
 import { CONFIG_MAPS, POD_DISRUPTION_BUDGETS } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
-import { isAtWork, memberStoppedBy } from '../base/facts/operations.ts';
-import { isReady } from '../base/facts/pod-facts.ts';
+import { isAtWork, memberStoppedBy, membersPromotedBy } from '../base/facts/operations.ts';
+import { isReady, isTerminating } from '../base/facts/pod-facts.ts';
 import { selects } from '../base/facts/selects.ts';
 import type { Pod } from '../base/observed.ts';
 import { nullIfMissing, unlessForbidden } from '../base/reads.ts';
 import type { Reason } from '../base/reason.ts';
+import { HOLD_FINALIZER } from '../base/set-identity.ts';
 import { gate } from './reasons.ts';
 import type { ObjectSnapshot } from './snapshot.ts';
 
@@ -28,6 +29,14 @@ async function journalsOf(
 /** Whether a running change is stopping this member. It has made the last checks, and keeps the copy itself. */
 export const isStoppedByChange = async (client: Client, member: string, snapshot: ObjectSnapshot): Promise<boolean> =>
   (await journalsOf(client, 'change', snapshot)).some((journal) => memberStoppedBy(journal, snapshot.now) === member);
+
+/** Whether a running promotion holds this pod. It has fenced the leader, so no gate has anything left to protect. */
+export async function isStoppedByPromotion(client: Client, pod: Pod, snapshot: ObjectSnapshot): Promise<boolean> {
+  // A pod that was already being deleted cannot get the finalizer.
+  if (!pod.metadata.finalizers?.includes(HOLD_FINALIZER) && !isTerminating(pod)) return false;
+  const journals = await journalsOf(client, 'change', snapshot);
+  return journals.some((journal) => membersPromotedBy(journal).includes(pod.metadata.name));
+}
 
 /** Whether a running change or restore has the database's lock. It judges by itself what a stop would lose. */
 export async function isInCustody(client: Client, snapshot: ObjectSnapshot): Promise<boolean> {

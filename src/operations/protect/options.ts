@@ -42,6 +42,8 @@ export interface ProtectOptions extends Acceptance {
   readonly log?: boolean | undefined;
   /** Lets the Jobs create pods even if no backup needs one. Large backups then bypass the API server. */
   readonly allowMovers?: boolean | undefined;
+  /** True makes commits wait for a standby, and lets the operator replace a lost leader. False ends that. Default: no change. */
+  readonly failover?: boolean | undefined;
   /** Creates a DataPolicy and a PodDisruptionBudget even if another operator controls the StatefulSet. */
   readonly gateOwned?: boolean | undefined;
   /** If false, a database that only its processes identify is not annotated, and so has no profile. */
@@ -70,6 +72,22 @@ export interface Order extends ProtectOptions {
   /** The schedule stays as it is even if its first run fails. */
   readonly keepsFailed?: boolean | undefined;
   readonly whyNoLog?: string | undefined;
+}
+
+export interface FailoverPlan {
+  readonly leader: string;
+  /** A commit will wait for one of these. */
+  readonly standbys: readonly string[];
+  /** How long that takes now, as measured. Null if no standby has replied. */
+  readonly waitMs: number | null;
+  /** Why each other member cannot take over. */
+  readonly leftOut: readonly Reason[];
+}
+
+export interface FailoverOutcome {
+  /** `unknown`: the operator has not confirmed what was asked. */
+  readonly state: 'armed' | 'off' | 'unknown';
+  readonly message: string;
 }
 
 export interface KeyPlan {
@@ -112,6 +130,7 @@ export interface ProtectPlan {
   readonly addsProfile?: string;
   /** The image has no shell, so pods get an ephemeral container that lends them one. */
   readonly lendsShell?: boolean;
+  readonly armsFailover?: FailoverPlan;
   /** What to grant in the cloud, if the Jobs have no keys. */
   readonly grants?: readonly string[];
   /** What is unprotected even with these objects. */
@@ -141,4 +160,6 @@ export interface ProtectResult extends ProtectPlan {
    */
   readonly gatesDrains: boolean;
   readonly backup: FirstBackup | null;
+  /** Present if the option `failover` was given. */
+  readonly failover?: FailoverOutcome;
 }

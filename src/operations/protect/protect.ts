@@ -23,6 +23,7 @@ import { backsUp } from '../workload/schedules.ts';
 import { whyBackupsFail } from './backup-method.ts';
 import { TEST_LABEL } from './backup-objects.ts';
 import { BLOCKING_BUDGET_CAUSES } from './drains.ts';
+import { applyFailover, planFailover } from './failover.ts';
 import { firstBackup, untilServed } from './first-backup.ts';
 import { type Gates, readGates, withLaterHealth } from './gates.ts';
 import { annotate } from './identify.ts';
@@ -32,7 +33,7 @@ import { chooseLog } from './log.ts';
 import { LogSettings } from './log-settings.ts';
 import { loginRole } from './login-role.ts';
 import { hasDeclinedLog, LOG_DECLINED, manifestOf } from './manifests.ts';
-import type { Order, ProtectOptions, ProtectPlan, ProtectResult } from './options.ts';
+import type { FailoverPlan, Order, ProtectOptions, ProtectPlan, ProtectResult } from './options.ts';
 import { adopt, ownedBy, untilCollected } from './ownership.ts';
 import { planProtection } from './plan.ts';
 import { checkJobs, checkOperator } from './preflight.ts';
@@ -52,6 +53,21 @@ interface Prepared {
   readonly settings: LogSettings;
 }
 
+/** @throws OperationError if the database cannot be armed */
+async function checkFailover(context: Context, policy: KubeObject | undefined): Promise<FailoverPlan> {
+  if (policy === undefined)
+    throw new OperationError('failover needs a PostgreSQL StatefulSet that no other operator controls');
+  const plan = await planFailover(context, policy);
+  if ('reason' in plan) throw new OperationError(`it cannot fail over: ${plan.message}`);
+  return plan;
+}
+
+/** The live policy gets the field last, so that a run that is undone has changed no setting. */
+const withFailover = (object: KubeObject, { failover: enabled }: ProtectOptions): KubeObject =>
+  object.kind === 'DataPolicy' && enabled !== undefined
+    ? { ...object, spec: { ...object.spec, failover: { enabled } } }
+    : object;
+
 async function makePlan(context: Context, options: ProtectOptions): Promise<Prepared> {
   const operator = await checkOperator(context, options);
   const facts = await readFacts(context, options);
@@ -60,6 +76,7 @@ async function makePlan(context: Context, options: ProtectOptions): Promise<Prep
   const access = addsSchedule ? await readAccess(context, options) : undefined;
   const { wanted: unmarked, unprotected, ...plan } = planProtection({ ...options, ...log, access }, facts);
   const policy = unmarked.find(({ kind }) => kind === 'DataPolicy');
+  const armsFailover = options.failover ? await checkFailover(context, policy) : undefined;
   const isNew = (object: KubeObject): boolean =>
     isSchedule(object) && !facts.schedules.some(({ metadata }) => metadata.name === object.metadata.name);
   const fitted = await Promise.all(
@@ -107,7 +124,8 @@ async function makePlan(context: Context, options: ProtectOptions): Promise<Prep
     ...(shown.length > 0 && { settings: shown }),
     ...(key && { key }),
     ...(widen.length > 0 && { widen }),
-    manifests,
+    ...(armsFailover && { armsFailover }),
+    manifests: manifests.map((each) => withFailover(each, options)),
     create: wanted.filter((_, index) => found[index] === null),
     keep: wanted
       .filter((each, index) => found[index] !== null && !wider[index] && !(plan.addsLog && each === schedule))
@@ -140,7 +158,11 @@ async function agreedPlan(context: Context, options: ProtectOptions, earlier?: P
   );
   for (const object of independent) await createOne(context, object, true);
   const hasEffect =
-    plan.create.length > 0 || plan.schedule !== null || plan.addsProfile !== undefined || plan.lendsShell;
+    plan.create.length > 0 ||
+    plan.schedule !== null ||
+    plan.addsProfile !== undefined ||
+    plan.lendsShell ||
+    options.failover !== undefined;
   if (hasEffect && options.confirm !== undefined && !(await options.confirm(plan)))
     throw new OperationError(`cancelled; ${nothing}`);
   // A lent shell changes the pods, so a login that needs one can be tried only now.
@@ -259,6 +281,21 @@ export async function protect(options: ProtectOptions, given: OperationContext):
     };
   const hasLostLog = result.manifests.some((each) => isSchedule(each) && each.spec.log === undefined);
   const left = hasLostLog ? await settings.undo() : [];
-  const gaps = [...result.unprotected, ...plan.unprotected, ...unowned, ...left, ...(await findings(given, options))];
-  return { ...result, unprotected: [...gaps.filter((each) => !isHarmful(each)), ...gaps.filter(isHarmful)] };
+  const switched =
+    options.failover !== undefined && plan.policy !== null
+      ? await applyFailover(context, options, plan.policy)
+      : undefined;
+  const gaps = [
+    ...result.unprotected,
+    ...(switched?.gaps ?? []),
+    ...plan.unprotected,
+    ...unowned,
+    ...left,
+    ...(await findings(given, options)),
+  ];
+  return {
+    ...result,
+    ...(switched && { failover: switched.failover }),
+    unprotected: [...gaps.filter((each) => !isHarmful(each)), ...gaps.filter(isHarmful)],
+  };
 }

@@ -23,6 +23,7 @@ export const gap = reasons({
   PartnersUncovered: (p: { sets: readonly string[] }) =>
     `this database also has ${listed(p.sets)}. List all its StatefulSets in spec.sets of one DataPolicy`,
   SingleMember: (_: None) => 'there is one member, so every restart is downtime, and a lost volume needs a restore',
+  NoFailover: (p: { why: string }) => `failover: ${p.why}`,
   NoBackups: (_: None) => 'there are no backups. Pass --store',
   StoreInCluster: (p: { claim: string }) => `the backups are on claim ${p.claim}, and are lost with the namespace`,
   NotEncrypted: (_: None) =>

@@ -23,9 +23,10 @@ function isTestedLiveCopy(gaps: readonly Reason[]): boolean {
 }
 
 /** 1 unless each protection that `protect` set up is confirmed to work. 2 if they work, but leave a harmful gap. */
-export function exitStatusOf({ policy, gatesRollouts, gatesDrains, backup, unprotected }: ProtectResult): 0 | 1 | 2 {
+export function exitStatusOf(result: ProtectResult): 0 | 1 | 2 {
+  const { policy, gatesRollouts, gatesDrains, backup, failover, unprotected } = result;
   const isGated = policy === null || (gatesRollouts && gatesDrains);
   const isBackedUp = backup === null || backup.state === 'verified' || isTestedLiveCopy(unprotected);
-  if (!isGated || !isBackedUp || unprotected.some(isSuspect)) return 1;
+  if (!isGated || !isBackedUp || failover?.state === 'unknown' || unprotected.some(isSuspect)) return 1;
   return unprotected.some(isHarmful) ? 2 : 0;
 }

@@ -46,7 +46,7 @@ interface Recorded {
   readonly phase?: unknown;
   readonly swap?: unknown;
   readonly replaced?: unknown;
-  readonly replacement?: unknown;
+  readonly replacement?: { readonly leader?: unknown; readonly successor?: { readonly member?: unknown } };
   readonly recreation?: unknown;
   readonly disruption?: { readonly member?: unknown; readonly copy?: { readonly path?: unknown } };
 }
@@ -88,6 +88,12 @@ export function isAtWork({ data }: KubeObject, now: number): boolean {
 /** The member that a journal's change is stopping. Undefined if that change is not running. */
 export function memberStoppedBy(journal: KubeObject, now: number): unknown {
   return isAtWork(journal, now) ? recordIn('change', journal).disruption?.member : undefined;
+}
+
+/** The leader and the successor of the promotion that a journal records. */
+export function membersPromotedBy(journal: KubeObject): readonly unknown[] {
+  const { leader, successor } = recordIn('change', journal).replacement ?? {};
+  return [leader, successor?.member];
 }
 
 /** An unfinished rotation is left out while a change, which may be that rotation, has the workload's lock. */

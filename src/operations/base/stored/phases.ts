@@ -29,6 +29,11 @@ const TRANSITIONS = {
     prepared: ['committed', 'preparing'],
     committed: ['preparing'],
   },
+  promotion: {
+    new: ['preparing'],
+    preparing: ['prepared'],
+    prepared: ['committed'],
+  },
   password: {
     new: ['committed'],
   },

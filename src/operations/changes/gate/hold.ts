@@ -23,24 +23,28 @@ const patchMetadata = (
 
 export const hold = (run: Run, pod: Pod): Promise<unknown> => patchMetadata(run, pod, { finalizers: [HOLD_FINALIZER] });
 
+export const isHeld = ({ metadata }: Pod): boolean => metadata.finalizers?.includes(HOLD_FINALIZER) === true;
+
+export const releasePod = (run: Run, pod: Pod): Promise<unknown> =>
+  patchMetadata(run, pod, { '$deleteFromPrimitiveList/finalizers': [HOLD_FINALIZER] });
+
 /** Returns the disrupted member's pod, as recorded in the journal. Null unless our finalizer holds that pod. */
 export async function heldPod(run: Run): Promise<Pod | null> {
   const { disruption } = run.journal.state;
   const pod = disruption && (await podNamed(run, disruption.member));
-  return pod?.metadata.uid === disruption?.uid && pod?.metadata.finalizers?.includes(HOLD_FINALIZER) ? pod : null;
+  return pod && pod.metadata.uid === disruption?.uid && isHeld(pod) ? pod : null;
 }
 
 export async function release(run: Run): Promise<void> {
   const pod = await heldPod(run);
-  if (pod !== null)
-    await patchMetadata(run, pod, { '$deleteFromPrimitiveList/finalizers': [HOLD_FINALIZER] }).catch(nullIfMissing);
+  if (pod !== null) await releasePod(run, pod).catch(nullIfMissing);
 }
 
 /**
  * Whether the pod's containers have exited. The kubelet signals that by setting the grace period to zero. A forced
  * deletion does the same while the containers still run, so their statuses are checked too.
  */
-const hasStopped = (pod: Pod): boolean =>
+export const hasStopped = (pod: Pod): boolean =>
   pod.metadata.deletionGracePeriodSeconds === 0 &&
   containersOf(pod).every(({ status }) => status?.state?.running === undefined);
 

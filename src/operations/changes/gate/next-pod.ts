@@ -4,23 +4,20 @@ import { NODES, PODS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { isStatus } from '../../../schema/status.ts';
 import { claimNames } from '../../base/facts/pod-facts.ts';
-import { selects } from '../../base/facts/selects.ts';
-import { tolerates } from '../../base/facts/toleration-facts.ts';
 import type { Node, Pod, StatefulSet } from '../../base/observed.ts';
 import { unlessForbidden } from '../../base/reads.ts';
 import { claimsIn, volumeOf } from '../../custody/swap/rebind.ts';
 import { nameOf } from '../../workload/objects.ts';
 import { deniedAmong, permissions } from '../../workload/permissions.ts';
 import { isRejection } from '../../workload/pods/admit.ts';
-import { CORDON } from '../../workload/pods/cordons.ts';
-import { affinitiesOf, nodesWithin } from '../../workload/pods/nodes.ts';
+import { admitsPod, affinitiesOf, nodesWithin } from '../../workload/pods/nodes.ts';
 import { volumesOf } from '../../workload/volumes.ts';
 import type { Run } from '../change.ts';
 import { templateOfPod } from '../set/pod-template.ts';
 import type { View } from './view.ts';
 
 export async function podRejection(
-  { context, options: { namespace } }: Run,
+  { context, options: { namespace } }: Pick<Run, 'context' | 'options'>,
   set: StatefulSet,
   name: string,
 ): Promise<string | undefined> {
@@ -70,14 +67,10 @@ export async function lackOfNode(run: Run, view: View, set: StatefulSet, pod: Po
   if (nodes === undefined || spec.nodeName) return undefined;
   const claims = (await claimsIn(context, options.namespace)).filter((each) => claimNames(pod).includes(nameOf(each)));
   const volumes = await Promise.all(claims.map((each) => volumeOf(context, each).catch(unlessForbidden)));
-  const affinity = spec.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? [];
   const tolerations = [...(spec.tolerations ?? []), ...(await addedTolerations(run, view, pod))];
   const next = { ...pod, spec: { ...spec, tolerations } };
-  const admits = ({ metadata, spec: node }: Node): boolean =>
-    selects({ matchLabels: spec.nodeSelector ?? {} }, metadata.labels) &&
-    [...(node?.taints ?? []), ...(node?.unschedulable ? [CORDON] : [])].every(
-      (taint) => taint.effect === 'PreferNoSchedule' || tolerates(next, taint),
-    );
-  const candidates = nodesWithin([affinitiesOf(volumes), affinity].flat(), nodes) as unknown as readonly Node[];
-  return candidates.some(admits) ? undefined : `no node that ${nameOf(pod)} and its volumes can use accepts new pods`;
+  const candidates = nodesWithin(affinitiesOf(volumes), nodes) as unknown as readonly Node[];
+  return candidates.some((node) => admitsPod(node, next))
+    ? undefined
+    : `no node that ${nameOf(pod)} and its volumes can use accepts new pods`;
 }

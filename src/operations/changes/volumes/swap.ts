@@ -4,8 +4,9 @@
 import { rfc3339Micro } from '../../../base/time.ts';
 import { PERSISTENT_VOLUME_CLAIMS } from '../../../client/resources.ts';
 import { OperationError } from '../../base/context.ts';
+import { claimNames, isTerminating } from '../../base/facts/pod-facts.ts';
 import type { Member } from '../../base/facts/set-facts.ts';
-import type { PersistentVolumeClaim, StatefulSet } from '../../base/observed.ts';
+import type { PersistentVolumeClaim, Pod, StatefulSet } from '../../base/observed.ts';
 import { nullIfMissing } from '../../base/reads.ts';
 import { beforeCopying, type Observation, withReturning, withStates } from '../../custody/decide.ts';
 import { updateLedger } from '../../custody/ledger.ts';
@@ -24,7 +25,7 @@ import { whyStopUnconfirmed } from '../../workload/pods/dead-nodes.ts';
 import { type Run, refuse } from '../change.ts';
 import type { MemberSwap } from '../change-record.ts';
 import { ANY_REFUSAL, evictMember, type Gate } from '../gate/evict.ts';
-import { heldPod, podNamed, untilStopped } from '../gate/hold.ts';
+import { heldPod, isHeld, podNamed, untilStopped } from '../gate/hold.ts';
 
 export const KEEPS_VOLUMES = 'the old volumes are kept, and cost storage, until you release them';
 
@@ -129,12 +130,8 @@ export async function swapMember(
  * Removes the pvc-protection finalizer from the deleted claims, which would otherwise remain until the stopped pod is
  * gone. We cannot let the pod go first, because the StatefulSet would recreate it before our replacement claims exist.
  */
-async function freeClaims(run: Run, { namespace, member, bindings }: MemberSet): Promise<void> {
-  const { context } = run;
-  // Without our finalizer, a pod of the member's name may be running on the claims.
-  if ((await heldPod(run)) === null) return;
-  const others = (await podsIn(context, namespace)).filter(({ metadata }) => metadata.name !== member);
-  for (const name of bindings.map(({ claim }) => nameOf(claim))) {
+async function unprotect({ context, options: { namespace } }: Run, claims: readonly string[], others: readonly Pod[]) {
+  for (const name of claims) {
     const { uid, deletionTimestamp } = (await claimIn(context, namespace, name))?.metadata ?? {};
     if (!deletionTimestamp || holdersOf([name], others).length > 0) continue;
     const metadata = { uid, '$deleteFromPrimitiveList/finalizers': ['kubernetes.io/pvc-protection'] };
@@ -142,6 +139,25 @@ async function freeClaims(run: Run, { namespace, member, bindings }: MemberSet):
       .patch({ ...PERSISTENT_VOLUME_CLAIMS, namespace }, name, 'strategic', { metadata })
       .catch(nullIfMissing);
   }
+}
+
+async function freeClaims(run: Run, { namespace, member, bindings }: MemberSet): Promise<void> {
+  // Without our finalizer, a pod of the member's name may be running on the claims.
+  if ((await heldPod(run)) === null) return;
+  const others = (await podsIn(run.context, namespace)).filter(({ metadata }) => metadata.name !== member);
+  await unprotect(
+    run,
+    bindings.map(({ claim }) => nameOf(claim)),
+    others,
+  );
+}
+
+/** Does the same for all claims of those of these members that our finalizer keeps stopped. */
+export async function freeClaimsOf(run: Run, members: readonly string[]): Promise<void> {
+  const pods = await podsIn(run.context, run.options.namespace);
+  const stopped = pods.filter((pod) => members.includes(nameOf(pod)) && isHeld(pod) && isTerminating(pod));
+  const others = pods.filter((pod) => !stopped.includes(pod));
+  await unprotect(run, stopped.flatMap(claimNames), others);
 }
 
 /** Stopping a member that runs on the wrong volumes is the repair, so no gate may hold it. */

@@ -82,6 +82,12 @@ export async function restorePolicies(
   }
 }
 
+/** Lets only a claim of this name bind the volume. Call it once the volume is retained. */
+export async function reserveFor({ client }: Context, namespace: string, { claim, volume }: Binding): Promise<void> {
+  const claimRef = { namespace, name: nameOf(claim), uid: null, resourceVersion: null };
+  if (volume !== undefined) await client.patch(PERSISTENT_VOLUMES, volume.name, 'merge', { spec: { claimRef } });
+}
+
 /**
  * Reserves each volume for its new claim, and returns the existing claims that must be deleted before the new claims
  * can bind.
@@ -103,8 +109,7 @@ async function reserve(context: Context, namespace: string, bindings: readonly B
     if (isSettled) continue;
     // Reserve the volume before deleting any claim. If a controller recreates the claim, the claim then binds this
     // volume instead of an empty volume.
-    const claimRef = { namespace, name, uid: null, resourceVersion: null };
-    await context.client.patch(PERSISTENT_VOLUMES, volume.name, 'merge', { spec: { claimRef } });
+    await reserveFor(context, namespace, { claim, volume });
   }
   return [...obsolete];
 }

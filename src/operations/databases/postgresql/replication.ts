@@ -118,21 +118,24 @@ export function sendersOf(
   return pairs;
 }
 
-/**
- * Determines which standbys can acknowledge a commit, and how many must do so. `standbyNames` is the value of
- * synchronous_standby_names: either `[FIRST|ANY] n (a, b)`, which requires n standbys, or `a, b`, which requires one.
- */
-export function commitOf(standbyNames: string, senders: readonly Sender[], servers: readonly Server[]): Commit {
+/** Reads synchronous_standby_names: either `[FIRST|ANY] n (a, b)`, which requires n standbys, or `a, b`, which requires one. */
+export function parseStandbyNames(standbyNames: string): { readonly needed: number; readonly names: string[] } {
   const [, count = '1', list = standbyNames] = /^\s*(?:first|any)?\s*(\d+)\s*\((.*)\)\s*$/is.exec(standbyNames) ?? [];
   const names = [...list.toLowerCase().matchAll(/"((?:[^"]|"")*)"|[^\s,]+/g)].map(
     ([word, quoted]) => quoted?.replaceAll('""', '"') ?? word,
   );
+  return { needed: names.length === 0 ? 0 : Number(count), names };
+}
+
+/** Determines which standbys can acknowledge a commit, and how many must do so. */
+export function commitOf(standbyNames: string, senders: readonly Sender[], servers: readonly Server[]): Commit {
+  const { needed, names } = parseStandbyNames(standbyNames);
   const pods = new Map([...sendersOf(servers)].map(([pod, { sender }]) => [sender, pod]));
   const by = senders
     .filter(({ state }) => state === null || state === 'streaming')
     .filter(({ application_name }) => names.includes('*') || names.includes(application_name.toLowerCase()))
     .map((sender) => pods.get(sender) ?? `standby ${sender.application_name}`);
-  return { needed: names.length === 0 ? 0 : Number(count), by, setting: 'synchronous_standby_names' };
+  return { needed, by, setting: 'synchronous_standby_names' };
 }
 
 export function writesOf({ databases }: Row): Writes {

@@ -1,5 +1,6 @@
 // What a change needs to know before it restarts, rebuilds or demotes a member.
 import type { Container } from '../../base/observed.ts';
+import type { StandbyDriver } from '../standby-driver.ts';
 import type { Seeder } from './seeder.ts';
 
 export interface RestartDriver {
@@ -33,6 +34,8 @@ export interface RestartDriver {
   readonly rejoinsEmpty?: true;
   /** For a database whose empty replica replays the leader's log instead of copying its data. */
   readonly seeder?: Seeder;
+  /** For a database that Perdure can fail over. */
+  readonly standbys?: StandbyDriver;
 }
 
 export interface LoadedData {

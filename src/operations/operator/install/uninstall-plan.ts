@@ -2,6 +2,7 @@ import { keyOf } from '../../../client/meta.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { OperationError } from '../../base/context.ts';
 import { type DataPolicy, policyFor, policySpec, withoutOverrideHint } from '../../base/data-policy.ts';
+import { isMarkedForFailover } from '../../base/failover.ts';
 import { type Reason, reasons } from '../../base/reason.ts';
 import { counted, detail, listed } from '../../base/text.ts';
 import { isPartitionManaged } from '../../policy/partition.ts';
@@ -43,6 +44,8 @@ const say = reasons({
   RoleLabelsFreeze: (p: { policies: readonly string[] }) =>
     `the role labels and Services of ${listed(p.policies)} no longer follow the leader`,
   DataStays: (_: Record<string, never>) => 'all StatefulSets, claims and backups, and the CRDs',
+  StandbysStay: (p: { sets: readonly string[] }) =>
+    `the standbys of ${listed(p.sets)}, but commits no longer wait for them, and nothing fails over`,
   PoliciesStay: (p: { count: number }) =>
     `${counted(p.count, 'DataPolicy', 'DataPolicies')}, no longer enforced or updated`,
   SchedulesStay: (p: { count: number }) => `${counted(p.count, 'BackupSchedule')}, from which no more backups start`,
@@ -66,6 +69,7 @@ function risksOf(set: KubeObject, policies: readonly DataPolicy[]): readonly Rea
 export function planUninstall(facts: UninstallFacts): UninstallPlan {
   const { namespace, sets, policies, schedules, recreating, heldPods, hasOwnCertificate } = facts;
   const labelling = policies.filter((policy) => policySpec(policy).labelRoles).map(keyOf);
+  const armed = sets.filter(isMarkedForFailover).map(keyOf);
   return {
     namespace,
     released: sets.filter(isPartitionManaged).map(keyOf),
@@ -79,6 +83,7 @@ export function planUninstall(facts: UninstallFacts): UninstallPlan {
     ],
     stays: [
       say.DataStays({}),
+      ...(armed.length > 0 ? [say.StandbysStay({ sets: armed })] : []),
       ...(policies.length > 0 ? [say.PoliciesStay({ count: policies.length })] : []),
       ...(schedules.length > 0 ? [say.SchedulesStay({ count: schedules.length })] : []),
       say.NamespaceStays({ namespace }),

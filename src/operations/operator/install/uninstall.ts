@@ -3,13 +3,21 @@ import type { Target } from '../../../client/client.ts';
 import { CONFIG_MAPS, PODS, SECRETS, STATEFUL_SETS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { BACKUP_SCHEDULES } from '../../base/backup-schedule.ts';
-import { type Context, contextOf, failedTo, type OperationContext, OperationError } from '../../base/context.ts';
+import {
+  type Context,
+  contextOf,
+  failedTo,
+  lending,
+  type OperationContext,
+  OperationError,
+} from '../../base/context.ts';
 import { DATA_POLICIES, type StatusCondition } from '../../base/data-policy.ts';
 import { isDone } from '../../base/facts/pod-facts.ts';
 import { isReadiness, readinessConditions } from '../../base/readiness.ts';
 import { nullIfMissing } from '../../base/reads.ts';
 import { HOLD_FINALIZER } from '../../base/set-identity.ts';
 import { waitUntil } from '../../changes/wait.ts';
+import { disarmAll } from '../../failover/disarm.ts';
 import { unfinished } from '../../growth/recreate.ts';
 import { RECREATING } from '../../growth/settings.ts';
 import { WEBHOOK } from '../configuration.ts';
@@ -121,6 +129,7 @@ export async function uninstallOperator(
   const last = await readFacts(context, namespace);
   await markUnobserved(context, last);
   if (!options.acceptRisks) refuseUngated(planUninstall(last), 'the operator is stopped, and its partitions are kept');
+  await disarmAll(lending(context));
   await releaseSets({ client, signal, onProgress: report, evenIfRollingOut: options.acceptRisks === true });
   if (!last.hasOwnCertificate) await client.delete({ ...SECRETS, namespace }, SECRET).catch(nullIfMissing);
   if (last.recreating.size === 0) await client.delete({ ...CONFIG_MAPS, namespace }, RECREATING).catch(nullIfMissing);

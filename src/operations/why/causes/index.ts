@@ -7,6 +7,7 @@ import { budgetExhausted } from './budget-exhausted.ts';
 import { budgetOverlap } from './budget-overlap.ts';
 import { budgetUnsynced } from './budget-unsynced.ts';
 import { budgetZero } from './budget-zero.ts';
+import { cannotFailOver } from './cannot-fail-over.ts';
 import { claimBlocksCreation } from './claim-blocks-creation.ts';
 import { claimClassMissing } from './claim-class-missing.ts';
 import { claimFull } from './claim-full.ts';
@@ -153,6 +154,7 @@ export const CAUSES: readonly Cause[] = [
   overlappingSelectors,
   replicasTogether,
   noOperator,
+  cannotFailOver,
   operatorTogether,
   heldByPolicy,
   partitionHolds,

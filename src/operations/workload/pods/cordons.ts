@@ -5,9 +5,7 @@ import { tolerates } from '../../base/facts/toleration-facts.ts';
 import type { Pod } from '../../base/observed.ts';
 import { unlessForbidden } from '../../base/reads.ts';
 import { listed, namesOf } from '../../base/text.ts';
-import { affinitiesOf, nodesWithin } from './nodes.ts';
-
-export const CORDON = { key: 'node.kubernetes.io/unschedulable', effect: 'NoSchedule' } as const;
+import { affinitiesOf, CORDON, nodesWithin } from './nodes.ts';
 
 /** Why cordons would keep a pod's replacement from starting on these volumes. Null if they would not, or with a warning if that is unknown. */
 export async function whyCordoned(

@@ -29,7 +29,8 @@ export async function whyStopUnconfirmed(context: Context, pods: readonly Pod[])
 }
 
 const ANSWER_MS = 25_000;
-const UNREACHABLE = /dialing backend|dial tcp/;
+/** How the API server reports a kubelet that it cannot reach. */
+export const UNREACHABLE = /dialing backend|dial tcp/;
 
 /** A request for a log reaches the kubelet, and does not depend on the container. Any answer will do. */
 export function isNodeSilent({ client, clock }: Context, { metadata, spec }: Pod): Promise<boolean> {

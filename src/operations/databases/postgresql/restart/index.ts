@@ -1,12 +1,14 @@
 import type { Restarts } from '../../database.ts';
+import { postgresqlStandbys } from '../failover/index.ts';
 import { keepLog, logRemoved } from './keep-log.ts';
 import { nextStart } from './next-start.ts';
 import { reconnect } from './reconnect.ts';
 import { settings } from './settings.ts';
+import { unreplicated } from './unlogged.ts';
 
 export const postgresqlRestarts: Restarts = {
   defaultDatabase: 'postgres',
   restart: {
-    postgresql: { settings, nextStart, reconnect, keepLog, logRemoved, failoverManager: 'Patroni' },
+    postgresql: { settings, nextStart, reconnect, keepLog, logRemoved, unreplicated, standbys: postgresqlStandbys },
   },
 };

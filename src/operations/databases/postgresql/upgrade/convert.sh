@@ -118,6 +118,11 @@ stop pg_ctl "$new"
 
 rm -f "$new"/*.conf
 move_all "$own" "$new"
+# Failover's wait names standbys that have the old version's data.
+if grep -qs "^synchronous_standby_names = 'ANY 1 (perdure_" "$new/postgresql.auto.conf"; then
+  kept=$(LC_ALL=C sed "/^synchronous_standby_names = 'ANY 1 (perdure_/d" "$new/postgresql.auto.conf")
+  printf '%s\n' "$kept" >"$new/postgresql.auto.conf"
+fi
 if $as postgres -D "$new" -C port 2>&1 | grep -E 'unrecognized configuration parameter|invalid value for' >&2; then exit 1; fi
 if [ -L "$old/pg_wal" ]; then
   for name in "${wal:?}"/*; do [ "$name" = "$wal/lost+found" ] || rm -rf "$name"; done

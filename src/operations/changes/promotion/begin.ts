@@ -1,0 +1,161 @@
+// Begins a promotion: takes a new term, fences the leader by detaching its standbys, and chooses the furthest.
+import { PERSISTENT_VOLUME_CLAIMS, PERSISTENT_VOLUMES, PODS } from '../../../client/resources.ts';
+import { type Context, OperationError } from '../../base/context.ts';
+import { writtenSpecOf } from '../../base/data-policy.ts';
+import type { FailoverStatus } from '../../base/failover.ts';
+import { listed, shortened } from '../../base/text.ts';
+import { whyNoRecordsFit } from '../../custody/quota.ts';
+import { memberNamed, type PlacedMember, type Replicated } from '../../failover/database.ts';
+import { candidatesIn, chooseSuccessor, type Detached } from '../../failover/fitness.ts';
+import { swapRecord } from '../../failover/record.ts';
+import { leaderReportIn, type Survey, standbyReportOf } from '../../failover/survey.ts';
+import { byNextPod } from '../../policy/next-pod.ts';
+import { nameOf } from '../../workload/objects.ts';
+import { deniedAmong, type Permission, permissions } from '../../workload/permissions.ts';
+import type { Run } from '../change.ts';
+import { noteDetails } from '../change-record.ts';
+import { podRejection } from '../gate/next-pod.ts';
+import { avoidNodeOf } from './avoid-node.ts';
+import { finish } from './finish.ts';
+import { execOn } from './members.ts';
+import { beginStop, held } from './pods.ts';
+import type { ChosenPromotion, Promotion } from './record.ts';
+import { planSwap } from './volumes.ts';
+
+const DETACH_MS = 15_000;
+
+export interface Order {
+  readonly database: Replicated;
+  readonly survey: Survey;
+  readonly record: FailoverStatus;
+  /** Why the old volume is kept. */
+  readonly reason: string;
+  /** The leader works, and is stopped cleanly first. */
+  readonly isPlanned: boolean;
+  /** Only this standby may take over. */
+  readonly to?: string | undefined;
+  /** The user accepts that standbys which cannot be detached may have further commits. */
+  readonly isForced?: boolean;
+}
+
+export const needsOfPromotion = (namespace: string): readonly Permission[] => [
+  ...permissions({ ...PODS, namespace }, 'patch', 'delete'),
+  ...permissions({ ...PERSISTENT_VOLUME_CLAIMS, namespace }, 'list', 'create', 'patch', 'delete'),
+  ...permissions(PERSISTENT_VOLUMES, 'get', 'patch'),
+];
+
+/** Why the leader's pod could not come back on another volume. */
+export async function whyNoNewLeader(
+  context: Context,
+  { set, name, claim }: PlacedMember,
+): Promise<string | undefined> {
+  const place = { namespace: set.metadata.namespace ?? '', name: nameOf(set) };
+  if (claim === null) return `${name} has no claim`;
+  const [denied, ...obstacles] = await Promise.all([
+    deniedAmong(context, needsOfPromotion(place.namespace)),
+    podRejection({ context, options: place }, set, name),
+    byNextPod(context.client, place.namespace, set).then(({ dangers }) => dangers[0]),
+    whyNoRecordsFit(context, place, 1),
+  ]);
+  if (denied !== undefined && context.isOperator)
+    return `the operator lacks a permission (${denied}). Set its value "recovery" to true`;
+  return [denied, ...obstacles].find((each) => each !== undefined);
+}
+
+/** Stops a working leader so that its standbys get all of its log, and its files can serve as a standby's. */
+async function stopLeader(run: Run, { database, survey }: Order, promotion: Promotion, likely: string): Promise<void> {
+  const { driver } = database;
+  const leader = execOn(run, database, promotion.leader);
+  const standby = execOn(run, database, likely);
+  await driver.demote(leader, standby, promotion);
+  await beginStop(run, promotion.leader);
+  // The command ends with the container. Whether the shutdown was clean is read from the standbys afterwards.
+  await driver.stop(leader, survey.leader.report!.directory).catch(() => run.context.signal.throwIfAborted());
+}
+
+async function detachAll(run: Run, { database, isForced }: Order, promotion: Promotion): Promise<readonly Detached[]> {
+  const results = await Promise.all(
+    promotion.standbys.map(({ member, name }) =>
+      database.driver.detach(execOn(run, database, member, DETACH_MS), { term: promotion.term, name }).then(
+        (position) => ({ member, position }),
+        (error: Error) => new OperationError(`${member} could not be detached: ${shortened(error.message)}`),
+      ),
+    ),
+  );
+  const failure = results.find((each) => each instanceof Error);
+  if (failure !== undefined && !isForced) throw failure;
+  return results.flatMap((each) => (each instanceof Error ? [] : each));
+}
+
+/** The recorded standbys. After a forced promotion, those that answer, whether or not they are recorded. */
+function standbysIn({ survey, record, isForced }: Order): Promotion['standbys'] {
+  if (!isForced) return record.standbys.map(({ member, name }) => ({ member, name }));
+  return survey.standbys.flatMap((each) => {
+    const { name = null, identity } = standbyReportOf(each) ?? {};
+    return name !== null && identity === record.identity ? { member: each.name, name } : [];
+  });
+}
+
+export function candidatesFor(order: Order): readonly string[] {
+  const detachable = standbysIn(order).map(({ member }) => member);
+  return candidatesIn(order.survey, order.record)
+    .map(({ name }) => name)
+    .filter((name) => detachable.includes(name) && name === (order.to ?? name));
+}
+
+async function choose(run: Run, order: Order, promotion: Promotion, detached: readonly Detached[]) {
+  const { database, survey, isPlanned } = order;
+  const candidates = candidatesFor(order);
+  const chosen = chooseSuccessor(detached, candidates);
+  if (chosen === undefined)
+    throw new OperationError(`another standby has more of the log than ${listed(candidates)}, and cannot take over`);
+  const { member, position } = chosen;
+  const old = leaderReportIn(survey);
+  const since = { term: promotion.term, since: old?.position ?? 0 };
+  const isReusable =
+    isPlanned && !old?.retainsLog && (await database.driver.hasSeenShutdown(execOn(run, database, member), since));
+  const leader = memberNamed(database, promotion.leader)!;
+  const { swap, nextClaim } = await planSwap(run, leader, memberNamed(database, member)!, promotion.reason);
+  const successor = {
+    member,
+    position,
+    directory: survey.standbys.find(({ name }) => name === member)!.report!.directory,
+    slots: survey.standbys.flatMap((each) => standbyReportOf(each)?.slot ?? []),
+    nextClaim: isReusable ? nextClaim : undefined,
+  };
+  return { ...promotion, phase: 'prepared', successor, swap } satisfies ChosenPromotion;
+}
+
+/** Call it under the change's lock. Returns the standby whose volume now leads. */
+export async function promote(run: Run, order: Order): Promise<string> {
+  const { context, journal } = run;
+  const { database, record, reason, isPlanned } = order;
+  const { policy, driver } = database;
+  const leader = memberNamed(database, record.leader)!;
+  const [likely] = candidatesFor(order);
+  if (isPlanned) await Promise.all([leader.name, likely!].map((name) => driver.flush(execOn(run, database, name))));
+  const promotion: Promotion = {
+    kind: 'promotion',
+    phase: 'preparing',
+    term: record.term + 1,
+    leader: leader.name,
+    leaderUid: leader.pod?.metadata.uid ?? '',
+    leaderAddress: leader.pod?.status.podIP,
+    identity: record.identity,
+    reason,
+    isPlanned,
+    standbys: standbysIn(order),
+    policy: { name: nameOf(policy), uid: policy.metadata.uid ?? '', spec: writtenSpecOf(policy) },
+  };
+  // This fails if the wait has changed since the survey. From here on, the lock keeps the operator from changing it.
+  await swapRecord(context, policy, { ...record, term: promotion.term });
+  await journal.save({ replacement: promotion });
+  if (isPlanned) await stopLeader(run, order, promotion, likely!);
+  else await held(run, leader.name);
+  const chosen = await choose(run, order, promotion, await detachAll(run, order, promotion));
+  if (journal.state.details.operation === 'switchover') noteDetails(run, 'switchover', { formerLeader: leader.name });
+  await journal.save({ replacement: chosen });
+  const isNodeSuspect = !isPlanned && order.survey.leader.silence?.kind === 'unreachable';
+  await Promise.all([isNodeSuspect && avoidNodeOf(run, database, leader), finish(run, chosen, database)]);
+  return chosen.successor.member;
+}

@@ -1,0 +1,188 @@
+// Finishes or undoes the promotion that the journal records. A first run and a recovery take the same path.
+import { isStatus } from '../../../schema/status.ts';
+import { OperationError } from '../../base/context.ts';
+import type { PolicyStatus } from '../../base/data-policy.ts';
+import { isReady } from '../../base/facts/pod-facts.ts';
+import { shortened } from '../../base/text.ts';
+import { setName } from '../../custody/volume-sets/set.ts';
+import { keepBytesOf, memberNamed, type Replicated } from '../../failover/database.ts';
+import { failover } from '../../failover/reasons.ts';
+import { RecordChanged, updateStatus, withVerdict } from '../../failover/record.ts';
+import { addressToAvoid } from '../../failover/steps.ts';
+import { cannot } from '../../failover/verdict.ts';
+import type { Run } from '../change.ts';
+import { isHeld, podNamed } from '../gate/hold.ts';
+import { waitUntil } from '../wait.ts';
+import { stopAvoiding } from './avoid-node.ts';
+import { databaseIn, execOn, policyOf } from './members.ts';
+import { beginStop, depose, held, release, untilStopped } from './pods.ts';
+import type { AnyPromotion, ChosenPromotion } from './record.ts';
+import { isSwapped, reuseOldVolume, swapVolumes } from './volumes.ts';
+
+const QUERY_MS = 8000;
+/** After this long, the lock is released so that a user can repair a leader that does not start. */
+const START_MS = 3 * 60_000;
+const SCHEDULING_MS = 5000;
+
+const messageOf = (error: Error): string => shortened(error.message);
+
+/** The old leader may have had log that it never acknowledged. Its absence is no loss of data. */
+function afterPromotion(status: PolicyStatus, promotion: ChosenPromotion, now: number): PolicyStatus {
+  const { history, failover: record } = status;
+  const { identity, successor, leaderAddress: formerAddress } = promotion;
+  const known = history?.map((each) =>
+    each.identity === identity ? { ...each, position: Math.min(each.position ?? 0, successor.position) } : each,
+  );
+  return {
+    ...(record ? withVerdict(status, cannot(failover.Promoting({})), now) : status),
+    ...(known && { history: known }),
+    ...(record && { failover: { ...record, armed: false, standbys: [], formerAddress } }),
+  };
+}
+
+const recordPromotion = (run: Run, promotion: ChosenPromotion): Promise<unknown> =>
+  updateStatus(run.context, policyOf(run, promotion), (status) =>
+    afterPromotion(status, promotion, run.context.clock.now()),
+  ).catch((error: unknown) => {
+    // A policy that was deleted or replaced has no record of the old leader.
+    if (!isStatus(error, 'NotFound') && !(error instanceof RecordChanged)) throw error;
+  });
+
+async function promoteSuccessor(run: Run, promotion: ChosenPromotion, known: Replicated | undefined): Promise<void> {
+  const { term, successor } = promotion;
+  const { member, slots } = successor;
+  let database = known;
+  await waitUntil(run, `${member} is promoted`, async () => {
+    const pod = await held(run, member);
+    if (pod === null || pod.metadata.deletionTimestamp !== undefined) {
+      await release(run, member);
+      return `${member} is restarting`;
+    }
+    const present = database ?? (await databaseIn(run, promotion));
+    database = undefined;
+    return present.driver.promote(execOn(run, present, member), { term, slots }).then(() => null, messageOf);
+  });
+}
+
+async function stopSuccessor(run: Run, promotion: ChosenPromotion, known: Replicated | undefined): Promise<void> {
+  const { member, directory } = promotion.successor;
+  const database = known ?? (await databaseIn(run, promotion));
+  // It only speeds up the stop that the kubelet makes anyway, and it ends with the container.
+  if (await beginStop(run, member)) void database.driver.stop(execOn(run, database, member), directory).catch(() => {});
+  await untilStopped(run, member);
+}
+
+/** Attaches the standbys that are still detached. Returns what keeps one from following. */
+async function attachAll(run: Run, promotion: AnyPromotion, database: Replicated, pending: Set<string>) {
+  const { term, phase, leader, leaderAddress, standbys } = promotion;
+  const isUndo = phase === 'preparing';
+  const avoid = isUndo ? undefined : addressToAvoid(leaderAddress, memberNamed(database, leader));
+  const attempts = standbys
+    .filter(({ member }) => pending.has(member))
+    .map(async ({ member, name }) => {
+      const step = { term, name: isUndo ? name : null, keepBytes: keepBytesOf(memberNamed(database, member)), avoid };
+      await database.driver.attach(execOn(run, database, member, QUERY_MS), step);
+      pending.delete(member);
+    });
+  const [failed] = (await Promise.allSettled(attempts)).filter((each) => each.status === 'rejected');
+  return failed === undefined ? null : messageOf(failed.reason);
+}
+
+/** Waits until the leader's pod is Ready, and its server leads with at least this much of the log. */
+function untilLeading(run: Run, promotion: AnyPromotion, position: number): Promise<void> {
+  const { leader, leaderUid, identity, term } = promotion;
+  const obstacle = async (): Promise<string | null> => {
+    const pod = await podNamed(run, leader);
+    if (pod === null || pod.metadata.uid === leaderUid || !isReady(pod)) return `${leader} is starting`;
+    const database = await databaseIn(run, promotion);
+    const exec = execOn(run, database, leader, QUERY_MS);
+    const report = await database.driver.report(exec).catch(messageOf);
+    if (typeof report === 'string') return report;
+    if (report.identity !== identity) throw new OperationError(`${leader} has started with another database`);
+    if (report.role === 'follower')
+      return database.driver.resume(exec, { term }).then(() => `${leader} has started as a standby`, messageOf);
+    if (report.position < position) throw new OperationError(`${leader} has started without the end of the log`);
+    return null;
+  };
+  return waitUntil(run, `${leader} leads`, obstacle, Math.max(START_MS, run.options.timeoutMs ?? 0));
+}
+
+/** Lets a wait time out with a warning, because the leader already serves. */
+const tolerating = ({ context }: Run, wait: Promise<void>): Promise<void> =>
+  wait.catch((error: Error) => {
+    context.signal.throwIfAborted();
+    context.warn('unfinished', `${error.message}. The operator keeps trying`);
+  });
+
+async function untilAttached(run: Run, promotion: AnyPromotion, except?: string): Promise<void> {
+  const pending = new Set(promotion.standbys.map(({ member }) => member).filter((member) => member !== except));
+  const obstacle = async () => attachAll(run, promotion, await databaseIn(run, promotion), pending);
+  // The operator attaches standbys in any case, and has to be free to notice the next failure.
+  const withinMs = run.context.isOperator ? 0 : 45_000;
+  await tolerating(run, waitUntil(run, 'the standbys are attached', obstacle, withinMs));
+}
+
+async function swap(run: Run, promotion: ChosenPromotion, known: Replicated | undefined): Promise<void> {
+  const { journal } = run;
+  const { leader, successor } = promotion;
+  if (!(await isSwapped(run, promotion))) {
+    await Promise.all([depose(run, leader), stopSuccessor(run, promotion, known)]);
+    await recordPromotion(run, promotion);
+  }
+  const pod = await podNamed(run, leader);
+  const hasStarted = pod !== null && !isHeld(pod) && (await isSwapped(run, promotion));
+  if (!hasStarted) await journal.save({ keptVolumes: await swapVolumes(run, promotion) });
+  await release(run, leader);
+  const stopped = await podNamed(run, successor.member);
+  if (successor.nextClaim !== undefined && stopped !== null && isHeld(stopped)) {
+    await reuseOldVolume(run, promotion);
+    const reused = setName(promotion.swap.outgoing);
+    await journal.save({ keptVolumes: journal.state.keptVolumes.filter((each) => each !== reused) });
+  }
+  await release(run, successor.member);
+}
+
+/** `known` is the database as it was just read, which saves reading it again while writes are paused. */
+export async function finish(run: Run, chosen: ChosenPromotion, known?: Replicated): Promise<void> {
+  const { journal } = run;
+  const { leader, successor } = chosen;
+  if (chosen.phase === 'prepared') {
+    await Promise.all([depose(run, leader), promoteSuccessor(run, chosen, known)]);
+    await journal.save({ replacement: { ...chosen, phase: 'committed' } });
+  }
+  await swap(run, chosen, known);
+  const failure = await untilLeading(run, chosen, successor.position).catch((error: unknown) => {
+    if (!(error instanceof OperationError) || run.context.signal.aborted) throw error;
+    return error;
+  });
+  if (failure === undefined) {
+    await untilAttached(run, chosen, successor.member);
+    const unplaced = async () => ((await podNamed(run, successor.member))?.spec.nodeName ? null : 'it has no node');
+    await tolerating(run, waitUntil(run, `${successor.member} is scheduled`, unplaced, SCHEDULING_MS));
+  }
+  await stopAvoiding(run, leader);
+  await journal.save({ replacement: undefined });
+  if (failure !== undefined) throw failure;
+}
+
+/** No standby was promoted, so the leader goes on with its own volume. */
+async function undo(run: Run, promotion: AnyPromotion): Promise<void> {
+  const { leader, leaderUid, term } = promotion;
+  const pod = await podNamed(run, leader);
+  const wasStopped = pod?.metadata.uid !== leaderUid || pod.metadata.deletionTimestamp !== undefined;
+  await release(run, leader);
+  await untilAttached(run, promotion);
+  // Only a planned promotion has prepared the leader's files for a start as a standby.
+  if (promotion.isPlanned) {
+    if (wasStopped) await untilLeading(run, promotion, 0);
+    const database = await databaseIn(run, promotion);
+    await database.driver.resume(execOn(run, database, leader), { term });
+  }
+  await run.journal.save({ replacement: undefined });
+}
+
+export async function settlePromotion(run: Run): Promise<void> {
+  const { replacement } = run.journal.state;
+  if (replacement?.kind !== 'promotion') return;
+  await (replacement.phase === 'preparing' ? undo(run, replacement) : finish(run, replacement));
+}

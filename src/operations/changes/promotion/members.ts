@@ -1,0 +1,23 @@
+// Reaches the members of a database during its promotion. Their pods change, so each use reads them again.
+import { OperationError } from '../../base/context.ts';
+import type { DataPolicy } from '../../base/data-policy.ts';
+import type { Exec } from '../../databases/standby-driver.ts';
+import { execIn, isReplicated, memberNamed, type Replicated, readDatabase } from '../../failover/database.ts';
+import { memberTransport } from '../../members/index.ts';
+import type { Run } from '../change.ts';
+import type { AnyPromotion } from './record.ts';
+
+export const transportOf = ({ context }: Pick<Run, 'context'>) =>
+  memberTransport(context.client, context.clock, undefined, context);
+
+export const policyOf = ({ options: { namespace } }: Run, { policy: { name, uid, spec } }: AnyPromotion): DataPolicy =>
+  ({ metadata: { namespace, name, uid }, spec }) as unknown as DataPolicy;
+
+export async function databaseIn(run: Run, promotion: AnyPromotion): Promise<Replicated> {
+  const database = await readDatabase(run.context, policyOf(run, promotion));
+  if (!isReplicated(database)) throw new OperationError(`sts/${run.options.name} no longer exists`);
+  return database;
+}
+
+export const execOn = (run: Run, database: Replicated, member: string, timeoutMs?: number): Exec =>
+  execIn(run.context, transportOf(run), database, memberNamed(database, member), timeoutMs);

@@ -1,0 +1,91 @@
+// Plans `perdure switchover` for a database that its DataPolicy can fail over.
+import { noted } from '../../base/warning.ts';
+import { accepts, flagFor } from '../../custody/risks.ts';
+import { isReplicated, memberNamed, readDatabase } from '../../failover/database.ts';
+import { about, whyCannotFence, whyUnfit } from '../../failover/fitness.ts';
+import { surveyOf } from '../../failover/observe.ts';
+import { failover } from '../../failover/reasons.ts';
+import { leaderReportIn } from '../../failover/survey.ts';
+import { whyNoFailover } from '../../failover/verdict.ts';
+import { readPolicyOf } from '../../policy/reader.ts';
+import { nameOf } from '../../workload/objects.ts';
+import { type Run, refuse, type Work } from '../change.ts';
+import { untilHealthy } from '../gate/restart.ts';
+import { databaseOf, type View } from '../gate/view.ts';
+import { candidatesFor, needsOfPromotion, type Order, promote, whyNoNewLeader } from './begin.ts';
+import { transportOf } from './members.ts';
+
+function memberFor({ standbys }: Order['survey'], to: string, leader: string): string {
+  if (to === leader)
+    refuse(`${leader} is the leader already, and stays so. Name the standby whose volume it should get`);
+  const named = standbys.filter(({ name }) => name === to || name.endsWith(`-${to}`));
+  return named.length === 1 ? named[0]!.name : refuse(`${to} is not one of its standbys`);
+}
+
+/** @throws OperationError if no standby can take over now */
+async function orderFor(run: Run, to: string | undefined): Promise<Order> {
+  const { context, options } = run;
+  const policy = await readPolicyOf(context.client, options.namespace, options.name);
+  const record = policy?.status?.failover;
+  const database = policy && (await readDatabase(context, policy));
+  if (!record || !database || !isReplicated(database))
+    refuse(`failover is not armed yet. See: perdure why sts/${options.name} -n ${options.namespace}`);
+  const leader = memberNamed(database, record.leader);
+  if (leader === undefined) refuse(failover.DatabaseStopped({}).message);
+  if (nameOf(leader.set) !== options.name) refuse(`the leader is in sts/${nameOf(leader.set)}. Name that StatefulSet`);
+  const reach = { context, transport: transportOf(run), database };
+  const survey = await surveyOf(reach, leader, { port: record.port, operation: undefined, isPatient: true });
+  const report = leaderReportIn(survey);
+  const isPlanned = report?.identity === record.identity;
+  const doubt = isPlanned ? whyCannotFence(survey, record) : whyNoFailover(survey, record, context.clock.now());
+  const isForced = doubt !== null && !isPlanned && accepts(options, 'lost-commits');
+  if (doubt !== null && !isForced)
+    refuse(
+      isPlanned
+        ? doubt.message
+        : `${doubt.message}. To promote the furthest standby anyway, and lose any commits that it lacks, pass ${flagFor('lost-commits')}`,
+    );
+  if (isPlanned && report.obstacle !== null) refuse(about(survey.leader, report.obstacle).message);
+  const wanted = to === undefined ? undefined : memberFor(survey, to, record.leader);
+  const reason = `${record.leader} was replaced by a standby`;
+  const order = { database, survey, record, reason, isPlanned, isForced, to: wanted };
+  if (candidatesFor(order).length === 0) {
+    const causes = survey.standbys
+      .filter(({ name }) => name === (wanted ?? name))
+      .map((each) => about(each, whyUnfit(each, record.identity) ?? failover.NotArmed({})));
+    refuse(failover.NoStandby({ causes }).message);
+  }
+  const obstacle = await whyNoNewLeader(context, leader);
+  return obstacle === undefined ? order : refuse(obstacle);
+}
+
+async function carryOut(run: Run, to: string | undefined, planned: Order): Promise<void> {
+  const order = await orderFor(run, to);
+  if (order.isPlanned !== planned.isPlanned) refuse(`the state of ${order.record.leader} has changed. Run this again`);
+  if (order.isForced)
+    run.context.warn('accepted', 'commits that only the old leader or an absent standby had are lost');
+  const successor = await promote(run, order);
+  if (order.isPlanned && successor.startsWith(`${run.options.name}-`)) await untilHealthy(run, successor);
+}
+
+/** @throws OperationError if the switchover is not possible */
+export async function planPromotion(run: Run, view: View, to: string | undefined): Promise<Work> {
+  const order = await orderFor(run, to);
+  const { leader } = order.record;
+  const loss = order.isPlanned ? await databaseOf(run).lossInSwitchover(view, leader) : undefined;
+  if (loss !== undefined) refuse(loss);
+  const description = `promote ${order.to ?? 'the furthest standby'}, and restart ${leader} on its volume`;
+  const ofOldVolume = order.isPlanned
+    ? `the volume of ${leader} then serves that standby`
+    : `${leader} does not answer, so its volume is kept, and that standby copies the database again`;
+  const ofForce = order.isForced
+    ? ['acknowledged commits may be lost, and the old leader may go on taking writes']
+    : [];
+  return {
+    steps: [{ name: 'switchover', description, run: (within) => carryOut(within, to, order) }],
+    downtime: 'switchover',
+    risks: noted('fact', ['open transactions fail, and clients have to reconnect', ofOldVolume, ...ofForce]),
+    needs: needsOfPromotion(run.options.namespace),
+    volumeSets: 1,
+  };
+}

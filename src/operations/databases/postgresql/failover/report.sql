@@ -1,0 +1,46 @@
+-- Prints the data directory, and then one line of JSON. The words in capitals stand for the files of those names.
+select current_setting('data_directory') || E'\n' || (jsonb_build_object(
+  'identity', system_identifier::text,
+  'term', coalesce(nullif(current_setting('perdure.term', true), '')::bigint, 0),
+  'version', current_setting('server_version_num')::int,
+  'fsync', current_setting('fsync')::bool,
+  'commandLine', array(select name from pg_settings where source = 'command line'))
+|| case when pg_is_in_recovery() then (select jsonb_build_object(
+  'role', 'follower',
+  'position', greatest(pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn()) - '0/0',
+  'settings', encode(sha256(pg_read_binary_file('perdure-leader-settings', 0, 16777216, true)), 'hex'),
+  'name', name,
+  'ownName', coalesce(substring(given from '.*application_name=''?([^ &'']+)'), nullif(current_setting('cluster_name'), ''), 'walreceiver'),
+  'hasSource', coalesce(given <> '', false),
+  'isAttached', coalesce(current_setting('primary_conninfo') = coalesce(prefix || name, given), false)
+    and not exists (select from pg_file_settings where setting = 'FaTaL'),
+  'isStreaming', exists (select from pg_stat_wal_receiver where status = 'streaming'),
+  'silentMs', (select extract(epoch from clock_timestamp() - last_msg_receipt_time) * 1000 from pg_stat_wal_receiver),
+  'slot', nullif(current_setting('primary_slot_name'), ''),
+  'isDelayed', current_setting('recovery_min_apply_delay') <> '0' or pg_is_wal_replay_paused())
+  from (select nullif(current_setting('perdure.name', true), '') as name) n left join (SOURCE) s on true)
+else jsonb_build_object(
+  'role', 'leader',
+  'position', pg_current_wal_flush_lsn() - '0/0',
+  'settings', encode(sha256(convert_to((SETTINGS), 'UTF8')), 'hex'),
+  'timeline', ('x' || substr(pg_walfile_name(pg_current_wal_insert_lsn()), 1, 8))::bit(32)::int,
+  'port', current_setting('port')::int,
+  'standbyNames', current_setting('synchronous_standby_names'),
+  'ownStandbyNames', coalesce((select setting from pg_file_settings
+    where lower(name) = 'synchronous_standby_names' and setting not like 'ANY 1 (perdure\_%' order by seqno desc limit 1), ''),
+  'followers', array(select jsonb_build_object('name', application_name, 'position', flush_lsn - '0/0') from pg_stat_replication
+    where state = 'streaming' and flush_lsn is not null order by application_name),
+  'hasWaitingCommits', exists (select from pg_stat_activity where wait_event = 'SyncRep'),
+  'isWritingLog', exists (select from pg_stat_activity where wait_event ~* '^wal(init)?(write|sync)$'),
+  -- The upper half of the identifier is the time of initdb.
+  'isNew', extract(epoch from now()) - ((system_identifier >> 32) & 4294967295) < 600,
+  'retainsLog', exists (select from pg_replication_slots where not temporary),
+  'logicalSlot', (select min(slot_name::text) from pg_replication_slots where slot_type = 'logical' and not temporary),
+  'asynchronous', coalesce(
+    (select min(coalesce('role ' || rolname, 'database ' || datname, 'the server'))
+      from pg_db_role_setting left join pg_roles r on r.oid = setrole left join pg_database d on d.oid = setdatabase, unnest(setconfig) s
+      where s ~* '^synchronous_commit=(off|false|no|0|local|remote_write)$'),
+    (select 'the server' where current_setting('synchronous_commit') not in ('on', 'remote_apply'))),
+  'unloadedFile', (select min(f) from (select sourcefile from pg_file_settings union select current_setting('hba_file')) files (f)
+    where (pg_stat_file(f, true)).modification > pg_conf_load_time())) end)::text
+from pg_control_system()

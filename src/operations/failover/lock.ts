@@ -1,0 +1,35 @@
+// Finds the restore or change that holds a database's lock.
+import type { Context } from '../base/context.ts';
+import { setsOf } from '../base/data-policy.ts';
+import { type FoundJournal, findJournal } from '../custody/journal.ts';
+import type { OperationRecord } from '../custody/record.ts';
+import { nameOf } from '../workload/objects.ts';
+import type { Database } from './database.ts';
+
+interface Recorded extends OperationRecord {
+  readonly details?: { readonly operation: string };
+}
+
+export interface Lock {
+  readonly workload: string;
+  readonly command: string;
+  /** It is that of a failover or a switchover. */
+  readonly isPromotion: boolean;
+  readonly journal: FoundJournal<Recorded>;
+}
+
+const PROMOTIONS: readonly string[] = ['failover', 'switchover'];
+
+export async function findLock(context: Context, { namespace, policy, members }: Database): Promise<Lock | undefined> {
+  const workloads = new Set([...setsOf(policy), ...members.map(({ set }) => nameOf(set))]);
+  const reads = [...workloads].flatMap((workload) =>
+    (['change', 'restore'] as const).map(async (operation): Promise<readonly Lock[]> => {
+      const journal = await findJournal<Recorded>(context, { operation, namespace, workload });
+      if (journal === null) return [];
+      const { command = 'perdure restore', details } = journal.state;
+      return [{ workload, command, isPromotion: PROMOTIONS.includes(details?.operation ?? ''), journal }];
+    }),
+  );
+  const locks = (await Promise.all(reads)).flat();
+  return locks.find(({ isPromotion }) => isPromotion) ?? locks[0];
+}

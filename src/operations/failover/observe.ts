@@ -1,0 +1,131 @@
+// Surveys a database: asks its leader, and has each standby try the leader too.
+import { parseTime } from '../../base/time.ts';
+import type { Context } from '../base/context.ts';
+import { ZONE_LABEL } from '../base/facts/node-facts.ts';
+import { conditionOf, containersOf, revisionLabel } from '../base/facts/pod-facts.ts';
+import { shortened } from '../base/text.ts';
+import type { ServerReport } from '../databases/standby-driver.ts';
+import { MemberTimeout, type MemberTransport } from '../members/transport.ts';
+import { UNREACHABLE } from '../workload/pods/dead-nodes.ts';
+import { execIn, type PlacedMember, type Replicated } from './database.ts';
+import { pathInClaim, whyCannotSucceed } from './placement.ts';
+import { unfit } from './reasons.ts';
+import type { SeenMember, SeenPod, Silence, Survey } from './survey.ts';
+
+/** It includes the 2 s for which a standby tries the leader. */
+const REPORT_MS = 8000;
+
+export type Answer = ServerReport | Error;
+
+/** A query that is under way. `answer` is undefined until it has ended. */
+export interface Query<T> {
+  readonly ended: Promise<T | Error>;
+  answer: T | Error | undefined;
+}
+
+function started<T>(running: Promise<T>): Query<T> {
+  const ended = running.catch((error: Error) => error);
+  const query: Query<T> = { ended, answer: undefined };
+  void ended.then((answer) => {
+    query.answer = answer;
+  });
+  return query;
+}
+
+export interface Reach {
+  readonly context: Context;
+  readonly transport: MemberTransport;
+  readonly database: Replicated;
+}
+
+export function ask(
+  { context, transport, database }: Reach,
+  member: PlacedMember,
+  leader?: { readonly address: string; readonly port: number },
+): Query<ServerReport> {
+  return started(database.driver.report(execIn(context, transport, database, member, REPORT_MS), leader));
+}
+
+function stateOf({ pod, container }: PlacedMember, now: number): SeenPod['state'] {
+  if (parseTime(pod!.metadata.deletionTimestamp) > now) return 'stopping';
+  if (conditionOf(pod!, 'PodScheduled')?.reason === 'Unschedulable') return 'unschedulable';
+  const { status } = containersOf(pod!).find((each) => each.spec.name === container?.name) ?? {};
+  return status?.state?.running === undefined ? 'starting' : 'running';
+}
+
+function seenPod(member: PlacedMember, now: number): SeenPod | null {
+  const { pod, node, container } = member;
+  if (pod === null) return null;
+  return {
+    uid: pod.metadata.uid ?? '',
+    revision: revisionLabel(pod),
+    node: pod.spec.nodeName,
+    zone: node?.metadata.labels?.[ZONE_LABEL],
+    address: pod.status.podIP,
+    state: stateOf(member, now),
+    restarts: pod.status.containerStatuses?.find(({ name }) => name === container?.name)?.restartCount ?? 0,
+  };
+}
+
+const isUnanswered = (answer: unknown): boolean =>
+  answer === undefined ||
+  answer instanceof MemberTimeout ||
+  (answer instanceof Error && UNREACHABLE.test(answer.message));
+
+function silenceOf(answer: Error | undefined, shell: string | Error | undefined): Silence {
+  const error = shortened(answer?.message ?? 'no response');
+  if (!isUnanswered(answer)) return { kind: 'failed', error };
+  return { kind: isUnanswered(shell) ? 'unreachable' : 'hung', error };
+}
+
+function seen(context: Context, member: PlacedMember, answer: Answer | undefined, shell?: string | Error): SeenMember {
+  const hasReport = answer !== undefined && !(answer instanceof Error);
+  return {
+    name: member.name,
+    pod: seenPod(member, context.clock.now()),
+    claimUid: member.claim?.metadata.uid,
+    report: hasReport ? answer : undefined,
+    silence: hasReport ? undefined : silenceOf(answer, shell),
+    obstacle: null,
+  };
+}
+
+interface SurveyOptions {
+  /** The leader's. It is unknown before the first record. */
+  readonly port: number | undefined;
+  /** Waits for the leader's answer even if its standbys miss it. */
+  readonly isPatient?: boolean;
+  readonly operation: string | undefined;
+  /** A query of the leader that has already begun. */
+  readonly query?: Query<ServerReport> | undefined;
+}
+
+export async function surveyOf(reach: Reach, leader: PlacedMember, options: SurveyOptions): Promise<Survey> {
+  const { context, transport, database } = reach;
+  const { port, operation, isPatient, query = ask(reach, leader) } = options;
+  const hasAnswered = query.answer !== undefined && !(query.answer instanceof Error);
+  const shell = hasAnswered ? undefined : started(execIn(context, transport, database, leader, REPORT_MS)(['true']));
+  // A leader without an address is tried at one that refuses at once.
+  const address = leader.pod?.status.podIP;
+  const target = address === undefined || port === undefined ? { address: '127.0.0.1', port: 1 } : { address, port };
+  const others = database.members.filter((each) => each !== leader);
+  const answers = await Promise.all(others.map((each) => ask(reach, each, target).ended));
+  const witnesses = answers.flatMap((each) => (each instanceof Error || each.role === 'leader' ? [] : each));
+  // A leader that its standbys miss has had its time. Any other may just be slow.
+  const isMissed = witnesses.length > 0 && witnesses.every((each) => each.leader === 'silent');
+  const answer = isMissed && port !== undefined && !isPatient ? query.answer : await query.ended;
+  const ofLeader = seen(context, leader, answer, shell?.answer);
+  const directory = ofLeader.report?.directory;
+  const standbys = others.map(async (member, index) => {
+    const standby = seen(context, member, answers[index]);
+    if (standby.report === undefined) return standby;
+    const directories = { leader: directory, standby: standby.report.directory };
+    return { ...standby, obstacle: await whyCannotSucceed(context, leader, member, directories) };
+  });
+  const lacksClaim = directory !== undefined && pathInClaim(leader, directory) === undefined;
+  return {
+    leader: { ...ofLeader, obstacle: lacksClaim ? unfit.NotOneClaim({}) : null },
+    standbys: await Promise.all(standbys),
+    operation,
+  };
+}

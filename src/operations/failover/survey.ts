@@ -1,0 +1,53 @@
+// What the decisions about failover are based on, as plain data.
+import type { FailoverStatus } from '../base/failover.ts';
+import type { Reason } from '../base/reason.ts';
+import type { LeaderReport, ServerReport, StandbyReport } from '../databases/standby-driver.ts';
+
+/**
+ * Why a member has no report:
+ * - `unreachable`: nothing answers in its container, not even a shell.
+ * - `hung`: a shell answers, but the server does not.
+ * - `failed`: the query ended with an error, or the container is not running.
+ */
+export interface Silence {
+  readonly kind: 'unreachable' | 'hung' | 'failed';
+  readonly error: string;
+}
+
+export interface SeenPod {
+  readonly uid: string;
+  readonly revision: string;
+  readonly node: string | undefined;
+  readonly zone: string | undefined;
+  readonly address: string | undefined;
+  /** `stopping` lasts only as long as the grace period. `starting` covers every other state without a container. */
+  readonly state: 'running' | 'starting' | 'unschedulable' | 'stopping';
+  readonly restarts: number;
+}
+
+export interface SeenMember {
+  readonly name: string;
+  readonly pod: SeenPod | null;
+  readonly claimUid: string | undefined;
+  readonly report: ServerReport | undefined;
+  readonly silence: Silence | undefined;
+  /** What the objects say against this member as a leader that can be replaced, or as its successor. */
+  readonly obstacle: Reason | null;
+}
+
+export interface Survey {
+  readonly leader: SeenMember;
+  readonly standbys: readonly SeenMember[];
+  /** The command of a restore or change that holds the database's lock. */
+  readonly operation: string | undefined;
+}
+
+export const leaderReportIn = ({ leader: { report } }: Survey): LeaderReport | undefined =>
+  report?.role === 'leader' ? report : undefined;
+
+export const standbyReportOf = (member: SeenMember | undefined): StandbyReport | undefined =>
+  member?.report?.role === 'follower' ? member.report : undefined;
+
+/** For each standby in the record, the member of its name. That may be a different standby by now. */
+export const recordedIn = ({ standbys }: Survey, record: FailoverStatus): readonly (SeenMember | undefined)[] =>
+  record.standbys.map(({ member }) => standbys.find(({ name }) => name === member));

@@ -1,0 +1,188 @@
+// Watches one database that is to fail over. Each round asks its leader, and surveys all members only if that answer
+// is late or has changed.
+import { parseTime, rfc3339 } from '../../../base/time.ts';
+import { type Context, pause } from '../../base/context.ts';
+import { DATA_POLICIES, type DataPolicy, policySpec } from '../../base/data-policy.ts';
+import type { FailoverStatus } from '../../base/failover.ts';
+import type { Reason } from '../../base/reason.ts';
+import { whyNoNewLeader } from '../../changes/promotion/begin.ts';
+import { failOver } from '../../changes/promotion/fail-over.ts';
+import type { LeaderReport, ServerReport } from '../../databases/standby-driver.ts';
+import { decideArming } from '../../failover/arm.ts';
+import type { PlacedMember } from '../../failover/database.ts';
+import { isReplicated, readDatabase } from '../../failover/database.ts';
+import { findLeader, whyUnsupported } from '../../failover/find-leader.ts';
+import { findLock } from '../../failover/lock.ts';
+import { type Suspicion, suspicionAfter, TROUBLES } from '../../failover/notice.ts';
+import { ask, type Query, type Reach, surveyOf } from '../../failover/observe.ts';
+import { gistOf, type Trend, trendAfter } from '../../failover/pace.ts';
+import { failover } from '../../failover/reasons.ts';
+import { updateStatus, withVerdict } from '../../failover/record.ts';
+import { carryOut } from '../../failover/steps.ts';
+import { leaderReportIn, type Survey } from '../../failover/survey.ts';
+import { cannot, isEvidenceFresh, type Verdict, verdictOn, whyNoFailover } from '../../failover/verdict.ts';
+import type { MemberTransport } from '../../members/transport.ts';
+import type { Promotions } from './promotions.ts';
+
+const PULSE_MS = 1500;
+/** The survey starts once the leader's answer is this late. */
+const LATE_MS = 1000;
+const SOON_MS = 200;
+/** The longest time between surveys, while a failover is possible and while it is not. */
+const SURVEY_MS = { armed: 30_000, unarmed: 4000, hopeless: 15_000 };
+const RENEWAL_MS = 55_000;
+
+export interface Transports {
+  readonly queries: MemberTransport;
+  readonly steps: MemberTransport;
+}
+
+export class DatabaseWatch {
+  readonly #transports: Transports;
+  readonly #promotions: Promotions;
+  #known: { readonly reach: Reach; readonly leader: PlacedMember } | undefined;
+  #trend: Trend | undefined;
+  #suspicion: Suspicion | undefined;
+  /** Until then, a report with this gist needs no survey. */
+  #calm: { readonly gist: string; readonly until: number } | undefined;
+  #checked: { readonly obstacle: string | undefined; readonly at: number } | undefined;
+
+  constructor(transports: Transports, promotions: Promotions) {
+    this.#transports = transports;
+    this.#promotions = promotions;
+  }
+
+  /** Makes the next round survey the database. */
+  wake(): void {
+    this.#calm = undefined;
+  }
+
+  /** Returns the delay until the next round. */
+  async round(context: Context, { metadata }: DataPolicy): Promise<number> {
+    const { client, clock } = context;
+    const began = clock.monotonic();
+    const query = this.#known && ask(this.#known.reach, this.#known.leader);
+    if (query !== undefined && (await this.#isCalm(context, query))) return PULSE_MS;
+    this.#calm = undefined;
+    const policy = await client.get<DataPolicy>(
+      { ...DATA_POLICIES, namespace: metadata.namespace ?? '' },
+      metadata.name!,
+    );
+    if (!policySpec(policy).failsOver) return SOON_MS;
+    const database = await readDatabase(context, policy);
+    // The lock is read after the record. A promotion takes the lock and then changes the record, so one of them shows it.
+    const lock = await findLock(context, database);
+    if (lock?.isPromotion) return this.#forgetting(await this.#promotions.resume(context, database.namespace, lock));
+    if (!isReplicated(database)) return this.#giveUp(context, policy, whyUnsupported(database));
+    const reach = { context, transport: this.#transports.queries, database };
+    const leader = await findLeader(reach);
+    if ('reason' in leader) return this.#giveUp(context, policy, leader);
+    const isSamePod = leader.pod?.metadata.uid === this.#known?.leader.pod?.metadata.uid;
+    this.#known = { reach, leader };
+    const record = policy.status?.failover;
+    const options = { port: record?.port, operation: lock?.command, query: isSamePod ? query : undefined };
+    const survey = await surveyOf(reach, leader, options);
+    const suspicion = record && suspicionAfter(this.#suspicion, survey, record, { began, now: clock.monotonic() });
+    this.#suspicion = suspicion;
+    if (suspicion?.isLost && (await this.#replaceLeader(reach, survey, record!, suspicion)))
+      return this.#forgetting(SOON_MS);
+    const report = leaderReportIn(survey);
+    if (report !== undefined && !this.#isInDoubt(record)) return this.#arm(reach, survey, report);
+    if (record !== undefined && !suspicion?.isLost)
+      await this.#report(context, policy, verdictOn(survey, record, clock.now()));
+    return suspicion === undefined ? PULSE_MS : SOON_MS;
+  }
+
+  /** Whether arming has to wait, because it would give up the standbys that a failover is about to need. */
+  #isInDoubt(record: FailoverStatus | undefined): boolean {
+    const { trouble, isLost } = this.#suspicion ?? {};
+    return record?.armed === true && (trouble === 'empty' || (trouble === 'isolated' && !isLost));
+  }
+
+  async #isCalm(context: Context, query: Query<ServerReport>): Promise<boolean> {
+    const answered = new AbortController();
+    const late = pause({ clock: context.clock, signal: answered.signal }, LATE_MS).catch(() => undefined);
+    const answer = await Promise.race([query.ended, late]);
+    answered.abort();
+    const calm = this.#calm;
+    if (calm === undefined || answer === undefined || answer instanceof Error || answer.role !== 'leader') return false;
+    const now = context.clock.monotonic();
+    const trend = trendAfter(this.#trend, answer, now);
+    const isStuck = answer.isWritingLog && answer.position === this.#trend?.report.position;
+    const isCalm = gistOf(trend) === calm.gist && now < calm.until && !isStuck;
+    if (isCalm) this.#trend = trend;
+    return isCalm;
+  }
+
+  #forgetting(delayMs: number): number {
+    this.#known = undefined;
+    this.#trend = undefined;
+    this.#suspicion = undefined;
+    return delayMs;
+  }
+
+  async #giveUp(context: Context, policy: DataPolicy, why: Reason): Promise<number> {
+    await this.#report(context, policy, cannot(why), false);
+    return this.#forgetting(SURVEY_MS.hopeless);
+  }
+
+  /** `renews` says that nothing can have changed the wait unseen since the last renewal. */
+  async #report(context: Context, policy: DataPolicy, verdict: Verdict, renews = false): Promise<void> {
+    const now = context.clock.now();
+    await updateStatus(context, policy, (status) => {
+      const { failover: record } = status;
+      const isDue = renews && record !== undefined && now - parseTime(record.observedAt) >= RENEWAL_MS;
+      return withVerdict(
+        isDue ? { ...status, failover: { ...record, observedAt: rfc3339(now) } } : status,
+        verdict,
+        now,
+      );
+    });
+  }
+
+  /** Returns false if it may not, and then reports why. */
+  async #replaceLeader(reach: Reach, survey: Survey, record: FailoverStatus, { trouble }: Suspicion): Promise<boolean> {
+    const { context, database } = reach;
+    const now = context.clock.now();
+    const unsafe = policySpec(database.policy).paused ? failover.PolicyPaused({}) : whyNoFailover(survey, record, now);
+    const error = unsafe === null ? await whyNoNewLeader(context, this.#known!.leader) : undefined;
+    const cause = unsafe ?? (error === undefined ? null : failover.FailoverWouldFail({ error }));
+    const { text } = TROUBLES[trouble];
+    if (cause === null) await failOver(context, { database, survey, record, isPlanned: false }, text);
+    else {
+      const why = failover.LeaderLost({ member: record.leader, trouble: text, cause });
+      await this.#report(context, database.policy, cannot(why), isEvidenceFresh(record, now));
+    }
+    return cause === null;
+  }
+
+  async #arm(reach: Reach, survey: Survey, report: LeaderReport): Promise<number> {
+    const { context, database } = reach;
+    const { clock } = context;
+    const trend = trendAfter(this.#trend, report, clock.monotonic());
+    this.#trend = trend;
+    const arming = decideArming(database.policy.status?.failover, survey, report, trend);
+    const { policy, hasProgressed, error } = await carryOut({ ...reach, transport: this.#transports.steps }, arming);
+    if (hasProgressed) return SOON_MS;
+    const record = { ...policy.status!.failover!, observedAt: rfc3339(clock.now()) };
+    const verdict = await this.#checking(reach, verdictOn(survey, record, clock.now(), error));
+    await this.#report(context, policy, verdict, true);
+    if (verdict.holds && (await this.#promotions.serveDrain({ ...reach, database: { ...database, policy } }, survey)))
+      return this.#forgetting(SOON_MS);
+    const isSettled = verdict.holds === true && error === undefined && this.#suspicion === undefined;
+    const until = clock.monotonic() + (isSettled ? SURVEY_MS.armed : SURVEY_MS.unarmed);
+    this.#calm = { gist: gistOf(trend), until };
+    return PULSE_MS;
+  }
+
+  /** Adds the checks that need further requests to the API server. Their result is reused for a while. */
+  async #checking({ context, database }: Reach, verdict: Verdict): Promise<Verdict> {
+    if (!verdict.holds) return verdict;
+    if (policySpec(database.policy).paused) return cannot(failover.PolicyPaused({}));
+    const now = context.clock.monotonic();
+    if (this.#checked === undefined || this.#checked.obstacle !== undefined || now - this.#checked.at >= 2 * RENEWAL_MS)
+      this.#checked = { obstacle: await whyNoNewLeader(context, this.#known!.leader), at: now };
+    const { obstacle: error } = this.#checked;
+    return error === undefined ? verdict : cannot(failover.FailoverWouldFail({ error }));
+  }
+}
