@@ -22,7 +22,13 @@ async function untilPhase(wanted: string) {
   while (order.indexOf(await phase()) < order.indexOf(wanted));
 }
 
-const killOperators = () => bed('on', SAFE_NODE, 'pkill', '-KILL', '-f', 'perdure operator');
+/** A node has its own process IDs, so this finds only what the bed has started. */
+async function signal(node: string, name: string, ...pattern: string[]) {
+  const pids = (await bed('on', node, 'pgrep', ...pattern)).trim().split('\n');
+  await bed('on', node, 'kill', `-${name}`, ...pids);
+}
+
+const killOperators = () => signal(SAFE_NODE, 'KILL', '-f', '^node .*perdure operator');
 
 /** Runs a fault between two settled states, and returns how many times the leader was replaced. */
 async function survives(name: string, fault: (node: string, since: number) => Promise<unknown>) {
@@ -104,7 +110,7 @@ describe('failover', { timeout: 15 * 60_000 }, () => {
 
   it('replaces a leader that hangs', async () => {
     const freeze = async (node, since) => {
-      await bed('on', node, 'pkill', '-STOP', '-x', 'postgres');
+      await signal(node, 'STOP', '-x', 'postgres');
       await db.writer.untilWritten(since + 1000);
     };
     expect(await survives('hung server', freeze)).toBe(1);

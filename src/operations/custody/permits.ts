@@ -29,13 +29,13 @@ function granted(holds: boolean, lack: string): Permit<'remove' | 'erase'> {
 const OWN_NAMES: Readonly<Record<string, RegExp>> = {
   configmaps: /^perdure-/,
   secrets: /^perdure-/,
-  pods: /-mover$/,
+  pods: /-mover$|^perdure-avoid-/,
   namespaces: /^restore-test-/,
   backups: /./,
   restores: /./,
 };
 
-/** For a record, a mover or a test's namespace. */
+/** For a record, a helper pod or a test's namespace. */
 export const ownObject = ({ resource }: Target, name: string): Permit<'remove'> =>
   granted(OWN_NAMES[resource]?.test(name) === true, `${resource}/${name} is not its own`);
 

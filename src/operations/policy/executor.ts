@@ -108,7 +108,7 @@ export class Executor {
       ...members.flatMap(({ pod }) => pod ?? []),
       ...condemned,
     ]);
-    for (const { member, uid, role } of roleChanges(pods, data, leader)) {
+    for (const { member, uid, role } of roleChanges(pods, data, leader, spec.maxLag)) {
       const metadata = { uid, labels: { [ROLE_LABEL]: role } };
       await this.#options.client.patch({ ...PODS, namespace: data.namespace }, member, 'merge', { metadata });
     }

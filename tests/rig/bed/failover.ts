@@ -145,7 +145,7 @@ export abstract class Contender {
 }
 
 export const exampleObjects = (path: string) =>
-  parseAllDocuments(readFileSync(join(root, 'examples', path), 'utf8')).map((each) => each.toJS({ maxAliasCount: -1 }));
+  parseAllDocuments(readFileSync(join(root, 'examples', path), 'utf8'), { version: '1.1' }).map((each) => each.toJS({ maxAliasCount: -1 }));
 
 /** Gives a StatefulSet volumes that cannot leave their node, and one pod on each node. */
 export function onLocalVolumes({ spec }) {

@@ -15,7 +15,7 @@ import { deniedAmong, type Permission, permissions } from '../../workload/permis
 import type { Run } from '../change.ts';
 import { noteDetails } from '../change-record.ts';
 import { podRejection } from '../gate/next-pod.ts';
-import { avoidNodeOf } from './avoid-node.ts';
+import { avoidNodeOf } from '../../failover/avoid-node.ts';
 import { finish } from './finish.ts';
 import { execOn } from './members.ts';
 import { beginStop, held } from './pods.ts';
@@ -156,6 +156,6 @@ export async function promote(run: Run, order: Order): Promise<string> {
   if (journal.state.details.operation === 'switchover') noteDetails(run, 'switchover', { formerLeader: leader.name });
   await journal.save({ replacement: chosen });
   const isNodeSuspect = !isPlanned && order.survey.leader.silence?.kind === 'unreachable';
-  await Promise.all([isNodeSuspect && avoidNodeOf(run, database, leader), finish(run, chosen, database)]);
+  await Promise.all([isNodeSuspect && avoidNodeOf(context, database, leader), finish(run, chosen, database)]);
   return chosen.successor.member;
 }

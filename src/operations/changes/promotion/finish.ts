@@ -13,7 +13,8 @@ import { cannot } from '../../failover/verdict.ts';
 import type { Run } from '../change.ts';
 import { isHeld, podNamed } from '../gate/hold.ts';
 import { waitUntil } from '../wait.ts';
-import { stopAvoiding } from './avoid-node.ts';
+import { nudge } from '../../workload/objects.ts';
+import { PODS } from '../../../client/resources.ts';
 import { databaseIn, execOn, policyOf } from './members.ts';
 import { beginStop, depose, held, release, untilStopped } from './pods.ts';
 import type { AnyPromotion, ChosenPromotion } from './record.ts';
@@ -22,7 +23,8 @@ import { isSwapped, reuseOldVolume, swapVolumes } from './volumes.ts';
 const QUERY_MS = 8000;
 /** After this long, the lock is released so that a user can repair a leader that does not start. */
 const START_MS = 3 * 60_000;
-const SCHEDULING_MS = 5000;
+/** A kubelet that was refused a new claim, because the API server did not yet know of its pod, waits 10 s to retry. */
+const NUDGE_EVERY_MS = 1500;
 
 const messageOf = (error: Error): string => shortened(error.message);
 
@@ -91,8 +93,14 @@ async function attachAll(run: Run, promotion: AnyPromotion, database: Replicated
 /** Waits until the leader's pod is Ready, and its server leads with at least this much of the log. */
 function untilLeading(run: Run, promotion: AnyPromotion, position: number): Promise<void> {
   const { leader, leaderUid, identity, term } = promotion;
+  const { context, options } = run;
+  let nudgedAt = context.clock.monotonic();
   const obstacle = async (): Promise<string | null> => {
     const pod = await podNamed(run, leader);
+    if (pod?.spec.nodeName && !pod.status.podIP && context.clock.monotonic() - nudgedAt >= NUDGE_EVERY_MS) {
+      nudgedAt = context.clock.monotonic();
+      await nudge(context, { ...PODS, namespace: options.namespace }, leader);
+    }
     if (pod === null || pod.metadata.uid === leaderUid || !isReady(pod)) return `${leader} is starting`;
     const database = await databaseIn(run, promotion);
     const exec = execOn(run, database, leader, QUERY_MS);
@@ -155,12 +163,7 @@ export async function finish(run: Run, chosen: ChosenPromotion, known?: Replicat
     if (!(error instanceof OperationError) || run.context.signal.aborted) throw error;
     return error;
   });
-  if (failure === undefined) {
-    await untilAttached(run, chosen, successor.member);
-    const unplaced = async () => ((await podNamed(run, successor.member))?.spec.nodeName ? null : 'it has no node');
-    await tolerating(run, waitUntil(run, `${successor.member} is scheduled`, unplaced, SCHEDULING_MS));
-  }
-  await stopAvoiding(run, leader);
+  if (failure === undefined) await untilAttached(run, chosen, successor.member);
   await journal.save({ replacement: undefined });
   if (failure !== undefined) throw failure;
 }

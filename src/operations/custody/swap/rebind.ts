@@ -5,7 +5,7 @@ import { type Context, OperationError } from '../../base/context.ts';
 import type { PersistentVolume, PersistentVolumeClaim } from '../../base/observed.ts';
 import { nullIfMissing } from '../../base/reads.ts';
 import { listed } from '../../base/text.ts';
-import { nameOf, restoreManagers } from '../../workload/objects.ts';
+import { nameOf, nudge, restoreManagers } from '../../workload/objects.ts';
 import { claimIn } from '../../workload/pods/claims.ts';
 import { until } from '../../workload/pods/wait.ts';
 import { deleteClaim } from '../effects.ts';
@@ -15,6 +15,8 @@ import { parkedName } from '../volume-sets/set.ts';
 import { POLICY_ANNOTATION } from './bindings.ts';
 
 const REBIND_MS = 90_000;
+/** After a conflict, Kubernetes tries to bind a claim again only when it changes, or 15 s later. */
+const NUDGE_AFTER_MS = 300;
 
 export const claimsIn = async ({ client }: Context, namespace: string): Promise<readonly PersistentVolumeClaim[]> =>
   (await client.list<PersistentVolumeClaim>({ ...PERSISTENT_VOLUME_CLAIMS, namespace })).items;
@@ -158,9 +160,12 @@ export async function rebind(
   await until(context, 'the former claims are gone', areGone, REBIND_MS);
   // Retry after errors, because a ResourceQuota still counts the deleted claims for a moment and may reject the new
   // claims.
+  const nudgeAt = context.clock.monotonic() + NUDGE_AFTER_MS;
   const allBound = async (): Promise<boolean> => {
     const pending: string[] = [];
     for (const each of bindings) if (!(await bind(context, namespace, each))) pending.push(nameOf(each.claim));
+    if (context.clock.monotonic() >= nudgeAt)
+      for (const name of pending) await nudge(context, { ...PERSISTENT_VOLUME_CLAIMS, namespace }, name);
     if (pending.length > 0) throw new Error(`waiting for ${listed(pending)}`);
     return true;
   };

@@ -12,6 +12,7 @@ import { decideArming } from '../../failover/arm.ts';
 import type { PlacedMember } from '../../failover/database.ts';
 import { isReplicated, readDatabase } from '../../failover/database.ts';
 import { findLeader, whyUnsupported } from '../../failover/find-leader.ts';
+import { isStillAvoiding } from '../../failover/avoid-node.ts';
 import { findLock } from '../../failover/lock.ts';
 import { type Suspicion, suspicionAfter, TROUBLES } from '../../failover/notice.ts';
 import { ask, type Query, type Reach, surveyOf } from '../../failover/observe.ts';
@@ -169,7 +170,8 @@ export class DatabaseWatch {
     await this.#report(context, policy, verdict, true);
     if (verdict.holds && (await this.#promotions.serveDrain({ ...reach, database: { ...database, policy } }, survey)))
       return this.#forgetting(SOON_MS);
-    const isSettled = verdict.holds === true && error === undefined && this.#suspicion === undefined;
+    const isAvoiding = record.formerAddress !== undefined && (await isStillAvoiding(context, database, record.leader));
+    const isSettled = verdict.holds === true && !isAvoiding && error === undefined && this.#suspicion === undefined;
     const until = clock.monotonic() + (isSettled ? SURVEY_MS.armed : SURVEY_MS.unarmed);
     this.#calm = { gist: gistOf(trend), until };
     return PULSE_MS;
