@@ -2,6 +2,8 @@
 
 import { setImmediate } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
+import { FAILOVER_COMMANDS, generateFailover } from './failover/generate.ts';
+import { runFailover } from './failover/run.ts';
 import { asJobs, COMMANDS as CHANGES, FAULTY_JOBS, generate, INTERRUPTED, KILLED_UPGRADES } from './generate.ts';
 import { generateHistory, HISTORY_COMMANDS } from './history/generate.ts';
 import { generateMigration, KILLED_MIGRATIONS, MIGRATION_COMMANDS } from './migration/generate.ts';
@@ -23,6 +25,7 @@ const { values: options } = parseArgs({
     'no-shrink': { type: 'boolean' },
     history: { type: 'boolean' },
     migrations: { type: 'boolean' },
+    failovers: { type: 'boolean' },
     stride: { type: 'string', default: '1' },
     jobs: { type: 'boolean' },
     'job-faults': { type: 'string' },
@@ -36,18 +39,25 @@ if (!options.replay) Error.stackTraceLimit = 0;
 const bug = options.plant && PLANTED[options.plant];
 const isHistory = options.history || /hasLog/.test(options.replay ?? bug?.needs.source);
 const isMigration = options.migrations || /migrates/.test(options.replay ?? bug?.needs.source);
-const [COMMANDS, draw, run] = isMigration
-  ? [MIGRATION_COMMANDS, generateMigration, runMigration]
-  : isHistory
-    ? [HISTORY_COMMANDS, generateHistory, runSequence]
-    : [CHANGES, (seed) => withDeaths(generate(seed)), runSequence];
-const isOfMode = ({ setup }) => Boolean(setup.hasLog) === isHistory && Boolean(setup.migrates) === isMigration;
+const isFailover = options.failovers || /failsOver/.test(options.replay ?? bug?.needs.source);
+
+function mode() {
+  if (isFailover) return [FAILOVER_COMMANDS, generateFailover, runFailover];
+  if (isMigration) return [MIGRATION_COMMANDS, generateMigration, runMigration];
+  if (isHistory) return [HISTORY_COMMANDS, generateHistory, runSequence];
+  return [CHANGES, (seed) => withDeaths(generate(seed)), runSequence];
+}
+
+const [COMMANDS, draw, run] = mode();
+const fitsRunner = ({ setup }) => Boolean(setup.migrates) === isMigration && Boolean(setup.failsOver) === isFailover;
+const isOfMode = (sequence) => Boolean(sequence.setup.hasLog) === isHistory && fitsRunner(sequence);
 const STATUSES = ['completed', 'refused', 'failed', 'killed'];
 const counts = Object.fromEntries(
   COMMANDS.map((each) => [each, Object.fromEntries(STATUSES.map((status) => [status, 0]))]),
 );
 const pairs = new Set();
 let [passed, failed] = [0, 0];
+let promoted = 0;
 
 function count(outcomes) {
   const ran = outcomes.filter(({ status }) => status !== 'skipped');
@@ -72,7 +82,7 @@ function chosen() {
   if (bug) {
     const recorded = [FOUND_AT[options.plant] ?? []].flat().map((seed) => draw(seed));
     return [...new Set([...recorded, ...REGRESSIONS, ...generated])].filter(
-      (each) => Boolean(each.setup.migrates) === isMigration && bug.needs.test(JSON.stringify(each)),
+      (each) => fitsRunner(each) && bug.needs.test(JSON.stringify(each)),
     );
   }
   const kills = KILLED_MIGRATIONS.filter((_, at) => (at + 1) % Number(options.stride) === 0);
@@ -85,8 +95,9 @@ function chosen() {
 
 for (const sequence of chosen()) {
   const lines = [];
-  const { outcomes, violation } = await run(sequence, options.replay ? trace : trace && ((line) => lines.push(line)));
+  const { outcomes, violation, promotions = 0 } = await run(sequence, options.replay ? trace : trace && ((line) => lines.push(line)));
   count(outcomes);
+  promoted += promotions;
   // Virtual time never yields to the event loop, and weak references keep their targets until it does.
   await setImmediate();
   if (violation === null) {
@@ -109,7 +120,8 @@ if (passed + failed > 1 && (options.plant ?? options.only) === undefined) {
   console.table(counts);
   const missing = COMMANDS.flatMap((a) => COMMANDS.map((b) => `${a}, ${b}`)).filter((pair) => !pairs.has(pair));
   console.log(`${pairs.size} of ${COMMANDS.length ** 2} ordered pairs of commands completed one after the other`);
-  if (missing.length <= 12) for (const pair of missing) console.log(`  never: ${pair}`);
+  if (isFailover) console.log(`${promoted} standbys were promoted`);
+  else if (missing.length <= 12) for (const pair of missing) console.log(`  never: ${pair}`);
 }
 console.log(`${passed} passed, ${failed} failed`);
 process.exit(failed > 0 === Boolean(bug) ? 0 : 1);

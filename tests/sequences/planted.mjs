@@ -276,6 +276,32 @@ export const PLANTED = {
     after('migrates', '"release"', '"restore"'),
     ['backup/restore/abandoned.ts', 'mode.replacesWorkload && journal === null', 'false'],
   ),
+  'half-fence': bug('a failover detaches only one standby', after('failsOver', 'cut-off'), [
+    'changes/promotion/begin.ts',
+    'promotion.standbys.map(({ member, name }) =>',
+    'promotion.standbys.slice(0, 1).map(({ member, name }) =>',
+  ]),
+  'absent-standby': bug(
+    'a failover goes on without a standby that does not answer',
+    after('failsOver', '(cut-off|power-off|hide-kubelet)', '(cut-off|power-off|hide-kubelet)'),
+    ['changes/promotion/begin.ts', 'failure !== undefined && !isForced', 'false'],
+    ['failover/fitness.ts', 'if (error !== undefined) return', 'if (false) return'],
+  ),
+  'unrecorded-release': bug(
+    'commits stop waiting while the record still says that they wait',
+    after('failsOver', '(cut-off|power-off|hang|slow-standby)', 'afterEffects'),
+    ['failover/arm.ts', 'record: disarmed(next), steps', 'record: next, steps'],
+  ),
+  'same-term': bug('a delayed step has the term of those after it', after('failsOver', 'delay-step'), [
+    'failover/arm.ts',
+    '{ ...record, term: record.term + 1 }',
+    'record',
+  ]),
+  'deposed-standby': bug("a lost leader's volume becomes a standby", after('failsOver', '(cut-off|power-off)'), [
+    'changes/promotion/begin.ts',
+    'isReusable ? nextClaim : undefined',
+    'nextClaim',
+  ]),
 };
 
 /** Returns the text of a file with the bug in it, or undefined if the bug is elsewhere. */

@@ -3,7 +3,7 @@
 import type { Target } from '../../client/client.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import type { Context } from '../base/context.ts';
-import type { PersistentVolume, PersistentVolumeClaim } from '../base/observed.ts';
+import type { PersistentVolume, PersistentVolumeClaim, Pod } from '../base/observed.ts';
 import { RESTORE_ANNOTATION } from '../base/set-identity.ts';
 import { nameOf } from '../workload/objects.ts';
 import type { Verdict } from './decide.ts';
@@ -72,6 +72,9 @@ export function volumeOutlives(claim: PersistentVolumeClaim, volume: PersistentV
     `deleting claim ${nameOf(claim)} would delete its volume`,
   );
 }
+
+export const neverScheduled = (pod: Pod): Permit<'remove'> =>
+  granted(pod.spec.nodeName === undefined, `pod ${nameOf(pod)} has a node`);
 
 export const neverServed = ({ id, phase }: VolumeSet): Permit<'erase'> =>
   granted(phase === 'staged', `a workload may have had the volumes ${id}`);

@@ -6,9 +6,8 @@ import type { Context } from '../base/context.ts';
 import { isNodeReady } from '../base/facts/node-facts.ts';
 import type { Node, Pod } from '../base/observed.ts';
 import { nullIfMissing } from '../base/reads.ts';
-import { deleteObject } from '../custody/effects.ts';
-import { ownObject } from '../custody/permits.ts';
-import { nudge } from '../workload/objects.ts';
+import { deleteObject, deleteUnchanged } from '../custody/effects.ts';
+import { neverScheduled, ownObject } from '../custody/permits.ts';
 import { helperPod } from '../workload/pods/helper-pod.ts';
 import type { Database, PlacedMember } from './database.ts';
 
@@ -51,7 +50,8 @@ export async function isStillAvoiding(context: Context, database: Database, lead
   const node = await client.get<Node>(NODES, pod.spec.nodeName ?? '').catch(nullIfMissing);
   if (node !== null && isNodeReady(node) && pod.status.startTime === undefined) return true;
   await deleteObject(context, pods, pod, ownObject(pods, nameFor(leader)), { gracePeriodSeconds: 0 });
-  // The scheduler would not try again for five minutes.
-  for (const { name, pod: own } of database.members) if (own && !own.spec.nodeName) await nudge(context, pods, name);
+  // The scheduler would not try such a pod again for five minutes, but takes its replacement at once.
+  for (const { pod: own } of database.members)
+    if (own !== null && !own.spec.nodeName) await deleteUnchanged(context, pods, own, neverScheduled(own));
   return false;
 }
