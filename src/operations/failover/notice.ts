@@ -1,12 +1,13 @@
 // Decides whether the leader is lost. A wrong "yes" costs a pause and no data, because the fence needs no clock. So the
 // limits here only weigh a needless failover against a longer outage.
 import type { FailoverStatus } from '../base/failover.ts';
-import type { StandbyReport } from '../databases/standby-driver.ts';
-import { leaderReportIn, recordedIn, type Survey, standbyReportOf } from './survey.ts';
+import type { LeaderReport, StandbyReport } from '../databases/standby-driver.ts';
+import { recordedIn, type Survey, standbyReportOf } from './survey.ts';
 
 /** For each trouble, how long it must last without a sign of progress, and how messages describe it. */
 export const TROUBLES = {
   empty: { afterMs: 0, text: 'has started with an empty database' },
+  behind: { afterMs: 0, text: 'has started with older data than its standbys have' },
   unreachable: { afterMs: 3000, text: 'answers neither the operator nor its standbys' },
   isolated: { afterMs: 3000, text: 'is cut off from its standbys' },
   unschedulable: { afterMs: 15_000, text: 'has a pod that no node can run' },
@@ -29,21 +30,34 @@ export interface Suspicion {
   readonly isLost: boolean;
   /** The leader's restarts when the suspicion began. */
   readonly restarts: number;
-  /** The positions of all members, which stand still if the leader commits nothing. */
+  /** The standbys' positions, which stand still if the leader commits nothing. */
   readonly positions: string;
 }
+
+const witnessesIn = (survey: Survey, record: FailoverStatus): readonly StandbyReport[] =>
+  recordedIn(survey, record).flatMap((each) => standbyReportOf(each) ?? []);
 
 const hasLostLeader = ({ leader, silentMs }: StandbyReport): boolean =>
   leader === 'silent' && (silentMs === null || silentMs >= SILENT_MS);
 
-function troubleOfServer(survey: Survey, record: FailoverStatus, witnesses: readonly StandbyReport[]) {
-  const leader = leaderReportIn(survey);
-  if (leader === undefined) return undefined;
-  if (leader.identity !== record.identity) {
-    // A restore or an upgrade also replaces the standbys' claims.
-    const keptData = recordedIn(survey, record).every((each, at) => each?.claimUid === record.standbys[at]?.claimUid);
-    return leader.isNew && keptData ? 'empty' : undefined;
-  }
+/**
+ * A leader that has come back with less than its standbys have. A restore or an upgrade gives the standbys other data
+ * too, so it counts only while each of them has its recorded claim, and none answers as another standby.
+ */
+export function troubleOfData(survey: Survey, record: FailoverStatus, leader: LeaderReport): Trouble | undefined {
+  const members = recordedIn(survey, record);
+  const haveKeptData = record.standbys.every(({ name, claimUid }, at) => {
+    const member = members[at];
+    return member?.claimUid === claimUid && (member.report === undefined || standbyReportOf(member)?.name === name);
+  });
+  if (!haveKeptData) return undefined;
+  if (leader.identity !== record.identity) return leader.isNew ? 'empty' : undefined;
+  const isAhead = (standby: StandbyReport): boolean =>
+    leader.timeline < record.timeline || (!standby.isStreaming && standby.position > leader.position);
+  return leader.timeline <= record.timeline && witnessesIn(survey, record).some(isAhead) ? 'behind' : undefined;
+}
+
+function troubleOfServer(leader: LeaderReport, witnesses: readonly StandbyReport[]): Trouble | undefined {
   // One standby cannot tell whether it or the leader has been cut off.
   if (witnesses.length >= 2 && witnesses.every(hasLostLeader)) return 'isolated';
   return leader.isWritingLog ? 'disk' : undefined;
@@ -51,16 +65,21 @@ function troubleOfServer(survey: Survey, record: FailoverStatus, witnesses: read
 
 function troubleIn(survey: Survey, record: FailoverStatus, hasCrashLoop: boolean): Trouble | undefined {
   const { pod, report, silence } = survey.leader;
-  const witnesses = recordedIn(survey, record).flatMap((each) => standbyReportOf(each) ?? []);
-  if (pod === null || pod.state === 'stopping' || survey.operation !== undefined) return undefined;
-  if (report !== undefined) return troubleOfServer(survey, record, witnesses);
-  const isMissed = witnesses.every(hasLostLeader);
-  if (pod.state === 'running' && silence?.kind === 'unreachable') return isMissed ? 'unreachable' : undefined;
+  const witnesses = witnessesIn(survey, record);
+  if (pod === null || survey.operation !== undefined || report?.role === 'follower') return undefined;
+  const isStopping = pod.state === 'stopping';
+  if (report !== undefined)
+    return troubleOfData(survey, record, report) ?? (isStopping ? undefined : troubleOfServer(report, witnesses));
+  const isSilent = silence?.kind === 'unreachable';
+  // A server that starts or stops does not answer its standbys either, and its kubelet says so while the node is up.
+  const shouldAnswer = pod.isNodeLost || (pod.state === 'running' && pod.isReady && witnesses.length > 0);
+  if (isSilent && shouldAnswer) return witnesses.every(hasLostLeader) ? 'unreachable' : undefined;
   // A new template would fail on the standby's volume too.
-  if (pod.revision !== record.revision) return undefined;
+  if (isStopping || pod.revision !== record.revision) return undefined;
   if (pod.state === 'unschedulable') return 'unschedulable';
   if (pod.state === 'running' && silence?.kind === 'hung') return 'hung';
-  if (witnesses.some(({ leader }) => leader === 'answers')) return undefined;
+  // Without a witness, it may be the operator that is cut off.
+  if ((isSilent && witnesses.length === 0) || witnesses.some(({ leader }) => leader === 'answers')) return undefined;
   return hasCrashLoop ? 'crashing' : 'down';
 }
 
@@ -75,9 +94,13 @@ export function suspicionAfter(
   const restarts = Math.min(earlier?.restarts ?? present, present);
   const trouble = troubleIn(survey, record, present - restarts >= CRASH_LOOP_RESTARTS);
   if (trouble === undefined) return undefined;
-  const positions = [survey.leader, ...recordedIn(survey, record)].map((each) => each?.report?.position).join();
+  // A leader that is cut off goes on writing log, although it can acknowledge nothing.
+  const members = [...(trouble === 'disk' ? [survey.leader] : []), ...recordedIn(survey, record)];
+  const positions = members.map((each) => each?.report?.position).join();
   const isStarting = trouble === 'down' && survey.standbys.some((each) => standbyReportOf(each)?.leader === 'starting');
-  const isProgressing = isStarting || earlier?.positions !== positions;
-  const since = isProgressing || earlier.trouble !== trouble ? began : earlier.since;
-  return { trouble, since, isLost: now - since >= TROUBLES[trouble].afterMs, restarts, positions };
+  const isUnchanged = !isStarting && earlier?.positions === positions && earlier.trouble === trouble;
+  const since = isUnchanged ? earlier.since : began;
+  // A survey may read the leader before its standbys. Only the next one shows that it had less than they did.
+  const isConfirmed = isUnchanged || trouble !== 'behind';
+  return { trouble, since, isLost: isConfirmed && now - since >= TROUBLES[trouble].afterMs, restarts, positions };
 }

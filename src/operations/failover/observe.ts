@@ -1,8 +1,8 @@
 // Surveys a database: asks its leader, and has each standby try the leader too.
 import { parseTime } from '../../base/time.ts';
-import type { Context } from '../base/context.ts';
-import { ZONE_LABEL } from '../base/facts/node-facts.ts';
-import { conditionOf, containersOf, revisionLabel } from '../base/facts/pod-facts.ts';
+import { type Context, pause } from '../base/context.ts';
+import { isUnreachable, ZONE_LABEL } from '../base/facts/node-facts.ts';
+import { conditionOf, containersOf, isReady, revisionLabel } from '../base/facts/pod-facts.ts';
 import { shortened } from '../base/text.ts';
 import type { ServerReport } from '../databases/standby-driver.ts';
 import { MemberTimeout, type MemberTransport } from '../members/transport.ts';
@@ -14,6 +14,8 @@ import type { SeenMember, SeenPod, Silence, Survey } from './survey.ts';
 
 /** It includes the 2 s for which a standby tries the leader. */
 const REPORT_MS = 8000;
+/** How much longer the other standbys get, once the recorded ones have missed the leader. */
+const GRACE_MS = 500;
 
 export type Answer = ServerReport | Error;
 
@@ -30,6 +32,16 @@ function started<T>(running: Promise<T>): Query<T> {
     query.answer = answer;
   });
   return query;
+}
+
+/** Undefined if the query is still under way after this long. */
+export async function answerWithin<T>({ clock }: Context, ended: Promise<T>, ms: number): Promise<T | undefined> {
+  const answered = new AbortController();
+  const late = pause({ clock, signal: answered.signal }, ms).then(
+    () => undefined,
+    () => undefined,
+  );
+  return Promise.race([ended, late]).finally(() => answered.abort());
 }
 
 export interface Reach {
@@ -64,6 +76,8 @@ function seenPod(member: PlacedMember, now: number): SeenPod | null {
     address: pod.status.podIP,
     state: stateOf(member, now),
     restarts: pod.status.containerStatuses?.find(({ name }) => name === container?.name)?.restartCount ?? 0,
+    isReady: isReady(pod),
+    isNodeLost: node !== null && isUnreachable(node),
   };
 }
 
@@ -109,12 +123,18 @@ export async function surveyOf(reach: Reach, leader: PlacedMember, options: Surv
   const address = leader.pod?.status.podIP;
   const target = address === undefined || port === undefined ? { address: '127.0.0.1', port: 1 } : { address, port };
   const others = database.members.filter((each) => each !== leader);
-  const answers = await Promise.all(others.map((each) => ask(reach, each, target).ended));
-  const witnesses = answers.flatMap((each) => (each instanceof Error || each.role === 'leader' ? [] : each));
-  // A leader that its standbys miss has had its time. Any other may just be slow.
+  const queries = others.map((each) => ask(reach, each, target));
+  const recorded = database.policy.status?.failover?.standbys.map(({ member }) => member) ?? [];
+  const ofWitnesses = queries.filter((_, index) => recorded.length === 0 || recorded.includes(others[index]!.name));
+  const replies = await Promise.all(ofWitnesses.map(({ ended }) => ended));
+  const witnesses = replies.flatMap((each) => (each instanceof Error || each.role === 'leader' ? [] : each));
+  // A leader that its standbys miss has had its time, and so has any pod on its node. Any other may just be slow.
   const isMissed = witnesses.length > 0 && witnesses.every((each) => each.leader === 'silent');
-  const answer = isMissed && port !== undefined && !isPatient ? query.answer : await query.ended;
-  const ofLeader = seen(context, leader, answer, shell?.answer);
+  const ofStandbys = Promise.all(queries.map(({ ended }) => ended));
+  if (isMissed && port !== undefined && !isPatient) await answerWithin(context, ofStandbys, GRACE_MS);
+  else await Promise.all([ofStandbys, query.ended]);
+  const answers = queries.map(({ answer }) => answer);
+  const ofLeader = seen(context, leader, query.answer, shell?.answer);
   const directory = ofLeader.report?.directory;
   const standbys = others.map(async (member, index) => {
     const standby = seen(context, member, answers[index]);

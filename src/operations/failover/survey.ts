@@ -23,6 +23,9 @@ export interface SeenPod {
   /** `stopping` lasts only as long as the grace period. `starting` covers every other state without a container. */
   readonly state: 'running' | 'starting' | 'unschedulable' | 'stopping';
   readonly restarts: number;
+  readonly isReady: boolean;
+  /** Kubernetes has noticed that its node sends no heartbeats. */
+  readonly isNodeLost: boolean;
 }
 
 export interface SeenMember {

@@ -16,6 +16,8 @@ import { startTerm } from './term.ts';
 import { serveWebhook } from './webhook-server.ts';
 
 const LEASE = 'perdure-operator';
+/** Shorter than is usual, because a database's failover waits for it if both leaders were on one node. */
+const LEASE_TIMES = { leaseMs: 12_000, renewDeadlineMs: 9000 };
 const REVIEW_SECONDS = [0.005, 0.01, 0.015, 0.02, 0.03, 0.04, 0.05, 0.075, 0.1, 0.15, 0.25, 0.5, 1, 2.5, 10];
 
 export interface OperatorOptions {
@@ -85,7 +87,7 @@ export async function runOperator(options: OperatorOptions): Promise<void> {
     void election.resign();
   };
   const election = new LeaderElection({
-    ...{ client, clock, namespace, name: LEASE, identity },
+    ...{ client, clock, namespace, name: LEASE, identity, ...LEASE_TIMES },
     onStarted() {
       log(`managing the DataPolicies of ${clusterName}`);
       term = startTerm({

@@ -5,6 +5,7 @@ import { writtenSpecOf } from '../../base/data-policy.ts';
 import type { FailoverStatus } from '../../base/failover.ts';
 import { listed, shortened } from '../../base/text.ts';
 import { whyNoRecordsFit } from '../../custody/quota.ts';
+import { avoidNodeOf } from '../../failover/avoid-node.ts';
 import { memberNamed, type PlacedMember, type Replicated } from '../../failover/database.ts';
 import { candidatesIn, chooseSuccessor, type Detached } from '../../failover/fitness.ts';
 import { swapRecord } from '../../failover/record.ts';
@@ -15,7 +16,6 @@ import { deniedAmong, type Permission, permissions } from '../../workload/permis
 import type { Run } from '../change.ts';
 import { noteDetails } from '../change-record.ts';
 import { podRejection } from '../gate/next-pod.ts';
-import { avoidNodeOf } from '../../failover/avoid-node.ts';
 import { finish } from './finish.ts';
 import { execOn } from './members.ts';
 import { beginStop, held } from './pods.ts';

@@ -1,4 +1,6 @@
 // Finishes or undoes the promotion that the journal records. A first run and a recovery take the same path.
+
+import { PODS } from '../../../client/resources.ts';
 import { isStatus } from '../../../schema/status.ts';
 import { OperationError } from '../../base/context.ts';
 import type { PolicyStatus } from '../../base/data-policy.ts';
@@ -10,11 +12,10 @@ import { failover } from '../../failover/reasons.ts';
 import { RecordChanged, updateStatus, withVerdict } from '../../failover/record.ts';
 import { addressToAvoid } from '../../failover/steps.ts';
 import { cannot } from '../../failover/verdict.ts';
+import { nudge } from '../../workload/objects.ts';
 import type { Run } from '../change.ts';
 import { isHeld, podNamed } from '../gate/hold.ts';
 import { waitUntil } from '../wait.ts';
-import { nudge } from '../../workload/objects.ts';
-import { PODS } from '../../../client/resources.ts';
 import { databaseIn, execOn, policyOf } from './members.ts';
 import { beginStop, depose, held, release, untilStopped } from './pods.ts';
 import type { AnyPromotion, ChosenPromotion } from './record.ts';

@@ -3,6 +3,7 @@ import { noted } from '../../base/warning.ts';
 import { accepts, flagFor } from '../../custody/risks.ts';
 import { isReplicated, memberNamed, readDatabase } from '../../failover/database.ts';
 import { about, whyCannotFence, whyUnfit } from '../../failover/fitness.ts';
+import { troubleOfData } from '../../failover/notice.ts';
 import { surveyOf } from '../../failover/observe.ts';
 import { failover } from '../../failover/reasons.ts';
 import { leaderReportIn } from '../../failover/survey.ts';
@@ -36,7 +37,7 @@ async function orderFor(run: Run, to: string | undefined): Promise<Order> {
   const reach = { context, transport: transportOf(run), database };
   const survey = await surveyOf(reach, leader, { port: record.port, operation: undefined, isPatient: true });
   const report = leaderReportIn(survey);
-  const isPlanned = report?.identity === record.identity;
+  const isPlanned = report?.identity === record.identity && troubleOfData(survey, record, report) === undefined;
   const doubt = isPlanned ? whyCannotFence(survey, record) : whyNoFailover(survey, record, context.clock.now());
   const isForced = doubt !== null && !isPlanned && accepts(options, 'lost-commits');
   if (doubt !== null && !isForced)
@@ -77,7 +78,7 @@ export async function planPromotion(run: Run, view: View, to: string | undefined
   const description = `promote ${order.to ?? 'the furthest standby'}, and restart ${leader} on its volume`;
   const ofOldVolume = order.isPlanned
     ? `the volume of ${leader} then serves that standby`
-    : `${leader} does not answer, so its volume is kept, and that standby copies the database again`;
+    : `${leader} is lost, so its volume is kept, and that standby copies the database again`;
   const ofForce = order.isForced
     ? ['acknowledged commits may be lost, and the old leader may go on taking writes']
     : [];

@@ -1,7 +1,7 @@
 // Watches one database that is to fail over. Each round asks its leader, and surveys all members only if that answer
 // is late or has changed.
 import { parseTime, rfc3339 } from '../../../base/time.ts';
-import { type Context, pause } from '../../base/context.ts';
+import type { Context } from '../../base/context.ts';
 import { DATA_POLICIES, type DataPolicy, policySpec } from '../../base/data-policy.ts';
 import type { FailoverStatus } from '../../base/failover.ts';
 import type { Reason } from '../../base/reason.ts';
@@ -9,13 +9,13 @@ import { whyNoNewLeader } from '../../changes/promotion/begin.ts';
 import { failOver } from '../../changes/promotion/fail-over.ts';
 import type { LeaderReport, ServerReport } from '../../databases/standby-driver.ts';
 import { decideArming } from '../../failover/arm.ts';
+import { isStillAvoiding } from '../../failover/avoid-node.ts';
 import type { PlacedMember } from '../../failover/database.ts';
 import { isReplicated, readDatabase } from '../../failover/database.ts';
 import { findLeader, whyUnsupported } from '../../failover/find-leader.ts';
-import { isStillAvoiding } from '../../failover/avoid-node.ts';
 import { findLock } from '../../failover/lock.ts';
 import { type Suspicion, suspicionAfter, TROUBLES } from '../../failover/notice.ts';
-import { ask, type Query, type Reach, surveyOf } from '../../failover/observe.ts';
+import { answerWithin, ask, type Query, type Reach, surveyOf } from '../../failover/observe.ts';
 import { gistOf, type Trend, trendAfter } from '../../failover/pace.ts';
 import { failover } from '../../failover/reasons.ts';
 import { updateStatus, withVerdict } from '../../failover/record.ts';
@@ -91,28 +91,28 @@ export class DatabaseWatch {
     if (report !== undefined && !this.#isInDoubt(record)) return this.#arm(reach, survey, report);
     if (record !== undefined && !suspicion?.isLost)
       await this.#report(context, policy, verdictOn(survey, record, clock.now()));
-    return suspicion === undefined ? PULSE_MS : SOON_MS;
+    return suspicion === undefined || suspicion.isLost ? PULSE_MS : SOON_MS;
   }
 
   /** Whether arming has to wait, because it would give up the standbys that a failover is about to need. */
   #isInDoubt(record: FailoverStatus | undefined): boolean {
     const { trouble, isLost } = this.#suspicion ?? {};
-    return record?.armed === true && (trouble === 'empty' || (trouble === 'isolated' && !isLost));
+    const hasLostData = trouble === 'empty' || trouble === 'behind';
+    return record?.armed === true && (hasLostData || (trouble === 'isolated' && !isLost));
   }
 
   async #isCalm(context: Context, query: Query<ServerReport>): Promise<boolean> {
-    const answered = new AbortController();
-    const late = pause({ clock: context.clock, signal: answered.signal }, LATE_MS).catch(() => undefined);
-    const answer = await Promise.race([query.ended, late]);
-    answered.abort();
+    const answer = await answerWithin(context, query.ended, LATE_MS);
     const calm = this.#calm;
     if (calm === undefined || answer === undefined || answer instanceof Error || answer.role !== 'leader') return false;
     const now = context.clock.monotonic();
     const trend = trendAfter(this.#trend, answer, now);
     const isStuck = answer.isWritingLog && answer.position === this.#trend?.report.position;
     const isCalm = gistOf(trend) === calm.gist && now < calm.until && !isStuck;
-    if (isCalm) this.#trend = trend;
-    return isCalm;
+    if (!isCalm) return false;
+    this.#trend = trend;
+    this.#suspicion = undefined;
+    return true;
   }
 
   #forgetting(delayMs: number): number {
@@ -171,7 +171,7 @@ export class DatabaseWatch {
     if (verdict.holds && (await this.#promotions.serveDrain({ ...reach, database: { ...database, policy } }, survey)))
       return this.#forgetting(SOON_MS);
     const isAvoiding = record.formerAddress !== undefined && (await isStillAvoiding(context, database, record.leader));
-    const isSettled = verdict.holds === true && !isAvoiding && error === undefined && this.#suspicion === undefined;
+    const isSettled = verdict.holds === true && !isAvoiding && error === undefined;
     const until = clock.monotonic() + (isSettled ? SURVEY_MS.armed : SURVEY_MS.unarmed);
     this.#calm = { gist: gistOf(trend), until };
     return PULSE_MS;
