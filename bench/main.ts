@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
+import { failoverSoak } from './failover/soak.ts';
 import { move } from './move.ts';
 import type { Figure, Scenario } from './scenario.ts';
 import { api, list, memory } from './scenarios/api.ts';
@@ -40,6 +41,7 @@ const SCENARIOS: readonly Scenario[] = [
   backup,
   move,
   ui,
+  failoverSoak,
 ];
 const HELP = `usage: npm run bench -- [SCENARIO…] [--server URL --token T | --cert F --key F] [--keep] [--upstream DIR] [--rounds N] [--json]
 
@@ -118,7 +120,7 @@ async function measure(scenario: Scenario, rounds: number): Promise<Result[]> {
 /** The ratio is above 1 where Perdure is better. */
 function lineOf({ name, value, unit, upstream }: Result): string {
   const column = (number: number): string =>
-    `${number.toFixed(unit === '/s' && number >= 100 ? 0 : 2).padStart(12)} ${unit}`;
+    `${number.toFixed(unit === '' || (unit === '/s' && number >= 100) ? 0 : 2).padStart(12)} ${unit}`;
   const line = `${name.padEnd(50)} ${column(value)}`;
   if (upstream === undefined) return line;
   const ratio = unit === '/s' ? value / upstream : upstream / value;
@@ -133,7 +135,9 @@ if (values.help) {
     process.stderr.write(`no scenario "${unknown}".\n${HELP}`);
     process.exit(2);
   }
-  const chosen = positionals.length === 0 ? SCENARIOS : SCENARIOS.filter(({ name }) => positionals.includes(name));
+  const chosen = SCENARIOS.filter(({ name, isOnlyByName }) =>
+    positionals.length === 0 ? !isOnlyByName : positionals.includes(name),
+  );
   const results: Result[] = [];
   for (const scenario of chosen) {
     for (const figure of await measure(scenario, Number(values.rounds))) {

@@ -4,7 +4,7 @@ import type { Server } from './server.ts';
 export interface Figure {
   readonly name: string;
   readonly value: number;
-  readonly unit: 'ms' | 's' | '/s' | 'kB/s' | 'MiB' | '%' | '×';
+  readonly unit: 'ms' | 's' | '/s' | 'kB/s' | 'MiB' | '%' | '×' | '';
 }
 
 export interface Scenario {
@@ -12,5 +12,7 @@ export interface Scenario {
   readonly what: string;
   /** Arguments for our own server; a server given by URL is taken as it is. */
   readonly args: readonly string[];
+  /** It takes too long for a run of all scenarios. */
+  readonly isOnlyByName?: boolean;
   run(server: Server): Promise<readonly Figure[]>;
 }
