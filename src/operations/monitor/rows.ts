@@ -62,7 +62,9 @@ function failoverOf({ policy, world, members }: SetState): SetRow['failover'] {
     ({ reason, subject }) => reason === 'Failover' && members.some(({ name }) => name === subject),
   );
   if (last === undefined || !(world.since(last.time) <= RECENT_FAILOVER_MS)) return undefined;
-  return { atMs: parseTime(last.time), from: String(last.params?.from), to: String(last.params?.to) };
+  const { from, to, cause } = last.params ?? {};
+  const atMs = parseTime(last.time);
+  return { atMs, from: String(from), to: String(to), ...(typeof cause === 'string' && { cause }) };
 }
 
 /** Everything in a row except the diagnosis. */

@@ -80,6 +80,8 @@ export interface Members {
   readonly queryError?: string | undefined;
   readonly profile?: string | undefined;
   readonly unit?: string | undefined;
+  /** The DataPolicy's condition `CanFailOver`, as it stands now. Absent if failover is off. */
+  readonly failover?: { readonly isPossible?: boolean | undefined; readonly why: string } | undefined;
 }
 
 export interface Logs {

@@ -74,8 +74,10 @@ export interface SetRow extends SetName {
   readonly leaders?: readonly string[] | undefined;
   /** Two members claim to lead the same data. */
   readonly splitBrain: boolean;
-  /** The most recent failover within the last hour. */
-  readonly failover?: { readonly atMs: number; readonly from: string; readonly to: string } | undefined;
+  /** The most recent failover within the last hour. With a `cause`, `from` still leads, on the volume of `to`. */
+  readonly failover?:
+    | { readonly atMs: number; readonly from: string; readonly to: string; readonly cause?: string }
+    | undefined;
   readonly claims: number;
   /** The fullest of the claims that were measured. */
   readonly fill?: Fill | undefined;

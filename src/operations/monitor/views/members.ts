@@ -1,5 +1,6 @@
 import { policySpec } from '../../base/data-policy.ts';
 import { containersOf } from '../../base/facts/pod-facts.ts';
+import { failoverCondition } from '../../base/failover.ts';
 import { subjectOf } from '../../base/subject.ts';
 import { shortened } from '../../base/text.ts';
 import { querySet } from '../../members/query-set.ts';
@@ -36,6 +37,14 @@ export function keepQuerying(state: SetState, context: ViewContext): Members['qu
   return 'yes';
 }
 
+export function failoverOf({ policy, world }: Pick<SetState, 'policy' | 'world'>): Members['failover'] {
+  if (!policySpec(policy).failsOver) return undefined;
+  const condition = failoverCondition(policy?.status ?? {}, world.now);
+  if (condition === undefined) return { why: 'no operator has checked it' };
+  const isPossible = condition.status === 'Unknown' ? undefined : condition.status === 'True';
+  return { isPossible, why: world.quote(condition.message) };
+}
+
 export function membersView(state: SetState, context: ViewContext): Members {
   const { key, members, reports, world } = state;
   const querying = keepQuerying(state, context);
@@ -53,5 +62,6 @@ export function membersView(state: SetState, context: ViewContext): Members {
     queryError: reports?.source === 'policy' && error !== undefined ? shortened(world.quote(error), 400) : undefined,
     profile: reports?.profile ?? profileOfSet(state, context)?.name,
     unit: reports?.unit,
+    failover: failoverOf(state),
   };
 }

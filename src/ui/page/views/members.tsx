@@ -10,6 +10,7 @@ import type {
 } from '../../../operations/index.ts';
 import { amountText, wallParts } from '../../../report/format.ts';
 import { StateKey } from '../../../report/lanes.tsx';
+import type { Toned } from '../../../report/model.ts';
 import { CellText, Table } from '../../../report/parts.tsx';
 import { currentParameters, hrefWith, setPath, whyPath } from '../address.ts';
 import { Ago, Card, Choices, counted, Dim, Empty, FillBar, Notice, sentence, Unknown } from '../parts.tsx';
@@ -30,6 +31,20 @@ export const MemberSource = ({ data: { querying, source, queryError, profile } }
     {source === 'policy' && 'Roles and lag are as the DataPolicy last recorded them, which can be a minute late.'}
   </p>
 );
+
+export function CanFailOver({ data: { failover } }: { readonly data: Members }) {
+  if (failover === undefined) return null;
+  const { isPossible, why } = failover;
+  const known: Toned = isPossible
+    ? { text: 'Can fail over', tone: 'good' }
+    : { text: 'Cannot fail over', tone: 'warn' };
+  const { text, tone }: Toned = isPossible === undefined ? { text: 'Failover is unconfirmed', tone: 'unknown' } : known;
+  return (
+    <Notice tone={tone}>
+      <strong>{text}:</strong> {why}.
+    </Notice>
+  );
+}
 
 export const Claim = ({ claim: { name, phase, size, fill, tiedTo } }: { readonly claim: ClaimInfo }) => (
   <span class="claim" title={`${name}${tiedTo ? `, usable only ${tiedTo}` : ''}`}>
@@ -109,6 +124,7 @@ export function MembersView({ data, set }: { readonly data: Members; readonly se
   ];
   return (
     <>
+      <CanFailOver data={data} />
       <Card title="Members">
         <Table
           label="Members"

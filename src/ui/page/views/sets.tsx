@@ -58,7 +58,10 @@ function Cause({ row }: { readonly row: SetRow }) {
       )}
       {failover && (
         <div class="text warn" data-reason="Failover">
-          Failover <Ago atMs={failover.atMs} />: {failover.to} replaced {failover.from}
+          Failover <Ago atMs={failover.atMs} />:{' '}
+          {failover.cause === undefined
+            ? `${failover.to} replaced ${failover.from}`
+            : `${failover.from} got the volume of ${failover.to}`}
         </div>
       )}
     </>

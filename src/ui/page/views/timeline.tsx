@@ -2,7 +2,7 @@ import type { Explanation, History, Members, SetName, SetRow } from '../../../op
 import { href, setPath, whyPath } from '../address.ts';
 import { Ago, Notice } from '../parts.tsx';
 import { HistoryCard, NotesCard } from './history.tsx';
-import { MemberSource } from './members.tsx';
+import { CanFailOver, MemberSource } from './members.tsx';
 import { isProblem, Problems } from './why.tsx';
 
 /** The time window around a failover in which the page searches the old leader's events for a possible cause. */
@@ -22,7 +22,7 @@ function FailoverNotice({
   history,
   failover,
 }: Pick<Props, 'set' | 'history'> & { readonly failover: NonNullable<SetRow['failover']> }) {
-  const { atMs, from, to } = failover;
+  const { atMs, from, to, cause } = failover;
   const period = { from: atMs - BEFORE_MS, to: atMs + AFTER_MS };
   const clues = history.notes.filter(
     (note) =>
@@ -37,7 +37,9 @@ function FailoverNotice({
       <strong>
         Failover <Ago atMs={atMs} />:
       </strong>{' '}
-      {to} replaced {from} as the leader.{' '}
+      {cause === undefined
+        ? `${to} replaced ${from} as the leader. `
+        : `${from} ${cause}, so it was restarted on the volume of ${to}. `}
       {clue && `Shortly ${clue.atMs <= atMs ? 'before' : 'afterwards'}, ${from} had the event “${clue.message}”. `}
       <span class="live-only">
         See <a href={href(setPath(set, 'members', from), period)}>its events and logs from that time</a>, or{' '}
@@ -52,6 +54,7 @@ export function TimelineView({ set, row, history, why, members }: Props) {
   return (
     <>
       {row?.failover && <FailoverNotice set={set} history={history} failover={row.failover} />}
+      <CanFailOver data={members} />
       <HistoryCard history={history} title="Members over time" majority />
       {problems.length > 0 && <Problems findings={problems} subject={why.subject} />}
       <NotesCard history={history} />
