@@ -16,6 +16,13 @@ describe('twoLeadersIn', () => {
     expect(twoLeadersIn(writes)).toEqual([{ members: ['a', 'b'], fromMs: 2005, toMs: 3000 }]);
   });
 
+  it('tells a deposed pod from the next pod of the same member', () => {
+    const next = writesOf({ ...beside('a'), earlierPods: 1 }, every100(2000, 5000));
+    const oldUntil = (toMs: number) => merged(writesOf(beside('a'), every100(0, toMs)), next);
+    expect(twoLeadersIn(oldUntil(3000))).toEqual([{ members: ['a', 'the next pod of a'], fromMs: 2005, toMs: 3000 }]);
+    expect(twoLeadersIn(oldUntil(1900))).toEqual([]);
+  });
+
   it('accepts a switchover whose last acknowledgement arrives late', () => {
     const old = [...writesOf(beside('a'), every100(0, 900)), ...writesOf(beside('a'), [1000], 'acknowledged', 900)];
     expect(twoLeadersIn(merged(old, writesOf(beside('b'), every100(1100, 3000))))).toEqual([]);

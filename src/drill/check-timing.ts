@@ -36,6 +36,8 @@ export function longestPause(served: readonly Acknowledged[], during: Span): Spa
  */
 interface Tenure extends Span {
   readonly member: string;
+  /** Tells the pods of one member apart. */
+  readonly pod: string;
   /**
    * When the last write was sent. The member was certainly the leader from `fromMs` (the first acknowledgement) until
    * this time.
@@ -53,17 +55,18 @@ export function tenuresOf(writes: readonly Write[]): readonly Tenure[] {
   const tenures: Tenure[] = [];
   const open = new Map<string, number>();
   for (const write of writes) {
-    const { via, name: member } = write.writer;
+    const { via, name: member, earlierPods = 0 } = write.writer;
     if (via !== 'member') continue;
+    const pod = `${member}/${earlierPods}`;
     if (!isAcknowledged(write)) {
-      open.delete(member);
+      open.delete(pod);
       continue;
     }
     const { startMs: lastSentMs, endMs: toMs } = write;
-    const index = open.get(member) ?? -1;
+    const index = open.get(pod) ?? -1;
     const current = tenures[index];
     if (current !== undefined && toMs - current.toMs <= MAX_GAP_MS) tenures[index] = { ...current, toMs, lastSentMs };
-    else open.set(member, tenures.push({ member, fromMs: toMs, toMs, lastSentMs }) - 1);
+    else open.set(pod, tenures.push({ member, pod, fromMs: toMs, toMs, lastSentMs }) - 1);
   }
   return tenures;
 }
@@ -83,8 +86,9 @@ export function twoLeadersIn(writes: readonly Write[]): readonly TwoLeaders[] {
   return tenures.flatMap((first, index) =>
     tenures.slice(index + 1).flatMap((second) => {
       const span = { fromMs: second.fromMs, toMs: Math.min(first.lastSentMs, second.lastSentMs) };
-      const overlaps = first.member !== second.member && lengthOf(span) > 0;
-      return overlaps ? { ...span, members: [first.member, second.member] as const } : [];
+      const overlaps = first.pod !== second.pod && lengthOf(span) > 0;
+      const rival = first.member === second.member ? `the next pod of ${second.member}` : second.member;
+      return overlaps ? { ...span, members: [first.member, rival] as const } : [];
     }),
   );
 }

@@ -58,11 +58,12 @@ export class Disrupter {
   readonly #scene: Scene;
   /** The leaders that the members reported at the start of the round. */
   readonly #leaders: readonly string[];
-  readonly #dataVolumes: DataVolumes;
+  /** A failover in an earlier step of the round gives members other volumes. */
+  readonly #dataVolumes: () => Promise<DataVolumes>;
   readonly #done: (() => Disruption)[] = [];
   #active: Active[] = [];
 
-  constructor(scene: Scene, leaders: readonly string[], dataVolumes: DataVolumes) {
+  constructor(scene: Scene, leaders: readonly string[], dataVolumes: () => Promise<DataVolumes>) {
     this.#scene = scene;
     this.#leaders = leaders;
     this.#dataVolumes = dataVolumes;
@@ -118,6 +119,7 @@ export class Disrupter {
 
   async #disrupt(step: FaultStep | OperationStep, isLater: boolean): Promise<void> {
     const { context, cluster, database, now } = this.#scene;
+    const dataVolumes = step.do in VOLUME_EVIDENCE ? await this.#dataVolumes() : undefined;
     const placement = this.#placement(isLater);
     const targets = 'target' in step ? resolveTarget(step.target, placement) : [];
     const nodes = 'target' in step && step.target.scope !== 'pod' ? targets : [];
@@ -147,7 +149,7 @@ export class Disrupter {
             ...disruption,
             fromMs: disruption.fromMs + Math.max(0, injection.startedAt - askedAt),
             pods: members.filter((name) => injection.pods.includes(`${database.namespace}/${name}`)),
-            ...(step.do in VOLUME_EVIDENCE && { dataVolumes: this.#dataVolumes }),
+            ...(dataVolumes && { dataVolumes }),
           },
           heal: async () => (await cluster.faults.heal(injection.id)).evidence,
         });

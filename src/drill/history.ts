@@ -14,6 +14,8 @@ export interface Writer {
    */
   readonly via: 'service' | 'member';
   readonly name: string;
+  /** Counts the member's earlier pods. One of them may still run, if it was removed while its node was cut off. */
+  readonly earlierPods?: number;
 }
 
 /** One attempt to insert a unique value into the database. Times are milliseconds since the drill started. */

@@ -27,6 +27,8 @@ export interface Measured extends Span {
   readonly cause?: Cause;
   /** The leaders at the end of the round. */
   readonly leaders: readonly string[];
+  /** How often the operator restarted the leader on a standby's volume. */
+  readonly promotions: number;
   /**
    * How long the drill process itself was starved of CPU. `inPause` covers `pause`, and `inRecovery` covers the
    * recovery. The verdict uses these times to tell a slow database from an overloaded host.

@@ -5,9 +5,10 @@ import { causeOf } from './cause.ts';
 import { checkData, type Established } from './check-data.ts';
 import { longestPause, servedWrites, twoLeadersIn } from './check-timing.ts';
 import { MIN_WRITES, streakOf, whyShardFails } from './check-writes.ts';
-import type { DataVolumes } from './data-volumes.ts';
+import { type DataVolumes, findDataVolumes } from './data-volumes.ts';
 import type { Look } from './database.ts';
 import { Disrupter } from './disrupt.ts';
+import { timelineOf, whyUnarmed } from './failover.ts';
 import { readMembers } from './read-members.ts';
 import type { Measured } from './report.ts';
 import type { Round } from './scenario.ts';
@@ -94,6 +95,7 @@ async function recover(
       },
       ({ message }: Error) => WEAK.QueryFailed({ error: message }),
     );
+    reported ??= await whyUnarmed(context, database);
     if (reported === undefined) return whyNotServing();
     context.report({ kind: 'waiting', reason: reported.message });
     // Start a new streak of writes. While the database is unhealthy, it may have two leaders. The writes so far may
@@ -150,8 +152,11 @@ export async function runRound(
   dataVolumes: DataVolumes,
 ): Promise<{ readonly measured: Measured; readonly findings: readonly Finding[]; readonly carried: Carried }> {
   const { context, database, history, timeline, singleLeader, now } = scene;
+  const firstTimeline = await timelineOf(context, database);
+  const promotions = async (): Promise<number> => (await timelineOf(context, database)) - firstTimeline;
+  const volumes = async () => ((await promotions()) > 0 ? findDataVolumes(scene, before.facts) : dataVolumes);
   const fromMs = now();
-  const disrupter = new Disrupter(scene, leadersIn(before.facts), dataVolumes);
+  const disrupter = new Disrupter(scene, leadersIn(before.facts), volumes);
   await disrupter.perform(steps);
   const healedMs = now();
   const isRolling =
@@ -169,6 +174,7 @@ export async function runRound(
   const measured: Measured = {
     ...{ fromMs, healedMs, toMs: now(), disruptions, leaders: leadersIn(facts), pause },
     data: check,
+    promotions: await promotions(),
     twoLeaders: singleLeader ? twoLeadersIn(history.writes).filter((span) => span.fromMs >= fromMs) : [],
     recoveryMs: weakness === undefined ? atMs - healedMs : null,
     ...(weakness && { weakness }),

@@ -10,6 +10,7 @@ import type { Peer } from '../operations/databases/driver.ts';
 import { causeOf } from './cause.ts';
 import { clientDaemonSet } from './client-pods.ts';
 import type { Database, Look } from './database.ts';
+import { staysUnarmed, whyUnarmed } from './failover.ts';
 import type { DrillOptions } from './options.ts';
 import { chooseRoute, type Route } from './route.ts';
 import { leadersIn, WEAK, whyMembersAreWeak, whyPodsAreWeak } from './strength.ts';
@@ -65,6 +66,9 @@ async function routeTo(
 }
 
 async function attempt(context: Context, database: Database, options: DrillOptions): Promise<Prepared | Reason> {
+  // Arming changes the settings, and may add members.
+  const unarmed = await whyUnarmed(context, database);
+  if (unarmed !== undefined) return unarmed;
   const look = await database.look();
   const workload = workloadFor(look.profile, options, database.name);
   const weakness = whyMembersAreWeak(look.facts, workload.singleLeader === true);
@@ -98,7 +102,8 @@ export async function setUp(context: Context, database: Database, options: Drill
   const { client, clock } = context;
   workloadFor(database.profile?.name, options, database.name);
   const isLate = after(context, options.startTimeoutMs);
-  const isOver = (): boolean => isLate() || lacksImage(database);
+  let isHopeless = false;
+  const isOver = (): boolean => isLate() || isHopeless || lacksImage(database);
   let prepared: Prepared | undefined;
   const weakness = await waitOut(context, { isOver, everyMs: RETRY_MS }, async () => {
     const unready = await waitOut(context, { isOver }, () =>
@@ -109,6 +114,7 @@ export async function setUp(context: Context, database: Database, options: Drill
       (await attempt(context, database, options).catch(({ message }: Error) =>
         WEAK.SetUpFailed({ error: shortened(message, 400) }),
       ));
+    isHopeless = 'reason' in result && staysUnarmed(result);
     if (!('reason' in result)) prepared = result;
     else context.report({ kind: 'waiting', reason: result.message });
     return 'reason' in result ? result : undefined;

@@ -24,6 +24,7 @@ export const WEAK = reasons({
   WritesStopped: (p: { error: string }) => `writes are no longer acknowledged: ${p.error}`,
   ClientsUnserved: (p: { nodes: readonly string[] }) => `no write from ${listed(p.nodes)} is acknowledged`,
   ShardUnwritable: (p: { member: string; error: string }) => `the shard of ${p.member} accepts no writes: ${p.error}`,
+  CannotFailOver: (p: { code: string | undefined; why: string }) => `it cannot fail over: ${p.why}`,
   QueryFailed: (p: { error: string }) => `the members cannot be queried: ${p.error}`,
   SetUpFailed: (p: { error: string }) => `the workload cannot be set up: ${p.error}`,
 });

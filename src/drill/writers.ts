@@ -35,6 +35,8 @@ export class Writers {
   readonly #context: Context;
   readonly #options: WritersOptions;
   readonly #stopped = new AbortController();
+  readonly #podCounts = new Map<string, number>();
+  /** By the node of a client pod, or by the UID of a member's pod. */
   readonly #loops = new Map<string, Promise<void>>();
   #resume: (() => void) | undefined;
   #active = Promise.resolve();
@@ -43,22 +45,38 @@ export class Writers {
     this.#context = context;
     this.#options = options;
     setMaxListeners(0, this.#stopped.signal);
+    options.database.pods.on({ add: () => this.#joinMembers() });
   }
 
-  /** Lets the writers continue after `suspend`, and starts a writer for each new member. */
+  /** Starts the writers, or lets them continue after `suspend`. */
   resume(): void {
-    const { database, workload, nodes, peers, singleLeader, writesPerSecond } = this.#options;
+    const { nodes } = this.#options;
     this.#resume?.();
     this.#resume = undefined;
-    const halfMs = (workload.onlyClientPods ? 1000 : 2000) / writesPerSecond;
     for (const [index, name] of nodes.entries())
-      this.#start({ via: 'service', name }, halfMs * nodes.length, (connections) =>
+      this.#start(name, { via: 'service', name }, this.#intervalMs(nodes.length), (connections) =>
         this.#inClientPod(name, index + connections),
       );
-    if (workload.onlyClientPods) return;
-    for (const { metadata } of database.members) {
-      const { name = '' } = metadata;
-      this.#start({ via: 'member', name }, halfMs * (singleLeader ? 1 : peers.length), () => this.#beside(name));
+    this.#joinMembers();
+  }
+
+  /** The time between the writes of one client, if this many share their half of the rate. */
+  #intervalMs(clients: number): number {
+    const { workload, writesPerSecond } = this.#options;
+    return ((workload.onlyClientPods ? 1000 : 2000) / writesPerSecond) * clients;
+  }
+
+  /** Each pod gets its own writer, because a failover starts a new leader while the old one of that name still runs. */
+  #joinMembers(): void {
+    const { database, workload, peers, singleLeader } = this.#options;
+    const hasBegun = this.#loops.size > 0;
+    if (workload.onlyClientPods || !hasBegun || this.#stopped.signal.aborted) return;
+    for (const { name = '', uid = '' } of database.members.map(({ metadata }) => metadata)) {
+      if (this.#loops.has(uid)) continue;
+      const earlierPods = this.#podCounts.get(name) ?? 0;
+      this.#podCounts.set(name, earlierPods + 1);
+      const writer: Writer = { via: 'member', name, ...(earlierPods > 0 && { earlierPods }) };
+      this.#start(uid, writer, this.#intervalMs(singleLeader ? 1 : peers.length), () => this.#beside(name, uid));
     }
   }
 
@@ -76,8 +94,12 @@ export class Writers {
     await Promise.all(this.#loops.values());
   }
 
-  #start(writer: Writer, intervalMs: number, attach: (connections: number) => Attachment | undefined): void {
-    const key = `${writer.via}/${writer.name}`;
+  #start(
+    key: string,
+    writer: Writer,
+    intervalMs: number,
+    attach: (connections: number) => Attachment | undefined,
+  ): void {
     if (this.#loops.has(key)) return;
     const { workload, history } = this.#options;
     const loop = new WriteLoop(
@@ -107,12 +129,12 @@ export class Writers {
     };
   }
 
-  #beside(name: string): Attachment | undefined {
+  #beside(name: string, uid: string): Attachment | undefined {
     const { database, login, peers } = this.#options;
     const pod = database.pods.get(database.namespace, name);
     const member = peers.find((peer) => peer.name === name) ?? peers[0];
     const host = pod?.status.podIP;
-    if (pod === undefined || host === undefined || !isRunning(pod, member.container.name)) return undefined;
+    if (pod?.metadata.uid !== uid || host === undefined || !isRunning(pod, member.container.name)) return undefined;
     return {
       container: { namespace: database.namespace, pod: name, container: member.container.name },
       endpoint: { host, hosts: [host], port: login.port, isBeside: true, member: { ...member, name, pod }, login },

@@ -30,7 +30,8 @@ const settingText = ({ setting, value, fix }: UnsafeSetting): string =>
  */
 const LONG_FAULT_MS = 10_000;
 
-export function figuresOf({ data, pause, recoveryMs, healedMs, fromMs, disruptions, twoLeaders }: Measured): string {
+export function figuresOf(measured: Measured): string {
+  const { data, pause, recoveryMs, healedMs, fromMs, disruptions, twoLeaders, promotions } = measured;
   const lost = data.lost.length === 0 && data.unreadable.length > 0 ? 'loss unknown' : `${data.lost.length} lost`;
   if (disruptions.length === 0) return lost;
   const pods = [...new Set(disruptions.flatMap((each) => each.pods))];
@@ -38,6 +39,7 @@ export function figuresOf({ data, pause, recoveryMs, healedMs, fromMs, disruptio
   const both = twoLeaders.reduce((sum, span) => sum + lengthOf(span), 0);
   return [
     `hit ${listed(pods) || 'no member'}${healedMs - fromMs < 1000 ? '' : ` for ${seconds(healedMs - fromMs)}`}`,
+    ...(promotions > 0 ? [counted(promotions, 'failover')] : []),
     lost,
     `longest pause ${seconds(lengthOf(pause))}${needsHealing ? ', until after the fault was healed' : ''}`,
     ...(both > 0 ? [`two leaders for ${seconds(both)}`] : []),
