@@ -62,6 +62,7 @@ export class FaultyCluster {
   }
 
   async remove(): Promise<void> {
+    await this.faults.healAll().catch(() => {});
     this.disconnect();
     await this.perdure(['reset', '--yes']);
     rmSync(this.directory.path, { recursive: true, force: true });
