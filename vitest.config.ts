@@ -48,7 +48,7 @@ const CI_PARTS: [name: string, suite: keyof typeof REAL, files: string][] = [
   ['volumes', 'e2e', 'backups backup-stores faults snapshots'],
   // Never side by side: a pod with hostPID can read the host's files through a Chromium that runs as root.
   ['ui', 'e2e', 'isolation ui'],
-  ['databases', 'databases', 'backup-format-1 connection ledger-store migrate mysql-dump next-start postgresql postgresql-scripts privileges redis restarts rotate-beside-backup source-budget values witness'],
+  ['databases', 'databases', 'backup-format-1 connection ledger-store migrate mysql-dump next-start postgresql postgresql-failover postgresql-scripts privileges redis restarts rotate-beside-backup source-budget values witness'],
   ['backups', 'backups', 'volumes schedule protect'],
   ['restores', 'backups', 'in-place isolation snapshot-limits format-3'],
   ['day-two', 'backups', 'day-two'],

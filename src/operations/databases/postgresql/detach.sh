@@ -7,7 +7,7 @@ rm -f standby.signal recovery.signal backup_manifest
 touch postgresql.auto.conf
 sed -i -E '/^ *(archive_cleanup_command|primary_conninfo|primary_slot_name|recovery_(target|end|min))/d' postgresql.auto.conf
 # Failover's wait names the source's standbys, which the restored database does not have.
-sed -i -E "/^(synchronous_standby_names = 'ANY 1 \(perdure_|perdure\.(term|name|detached) )/d" postgresql.auto.conf
+sed -i -E "/^(synchronous_standby_names = 'ANY 1 \(perdure_|wal_keep_size = '\+|perdure\.(term|name|detached) )/d" postgresql.auto.conf
 rm -f perdure-leader-settings
 # A database that replaces its source keeps the archive. That needs a new timeline, which recover.sh starts from 13 on.
 archived_term=$(printf '%s\n' "$3" | sed -n "s/^archived_term$tab//p")

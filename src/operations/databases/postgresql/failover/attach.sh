@@ -7,8 +7,9 @@ fi
 trap 'edit "$OUR_MUTE"; reload' EXIT
 if holds "given ~ 'password|@' from ($SOURCE_SQL) s"; then
   edit "$OUR_MUTE" "$OUR_MUTE"
-  apply "current_setting('log_min_messages') = 'fatal'"
+  apply "lower(current_setting('log_min_messages')) = 'fatal'"
 fi
+OUR_SOURCE="$OUR_SOURCE|$OUR_RETENTION"
 if [ -n "$STEP_NAMES" ]; then
   named=$(source_line primary_conninfo "prefix || '$STEP_NAMES'" "given <> ''")
   [ -n "$named" ] || fail 'it has no primary_conninfo'
@@ -16,5 +17,7 @@ if [ -n "$STEP_NAMES" ]; then
   replace_source "$named" "perdure.name = '$STEP_NAMES'" "$keeps"
 else
   replace_source
+  # Nothing keeps the copy up to date any more.
+  rm -f "$LEADER_SETTINGS"
 fi
 apply "current_setting('primary_conninfo') = coalesce((select prefix || nullif('$STEP_NAMES', '') from ($SOURCE_SQL) s), (select given from ($SOURCE_SQL) s), '')"

@@ -8,6 +8,7 @@ import demote from './demote.sh?raw' with { type: 'text' };
 import detach from './detach.sh?raw' with { type: 'text' };
 import locked from './locked.sh?raw' with { type: 'text' };
 import measure from './measure.sh?raw' with { type: 'text' };
+import mountsSql from './mounts.sql?raw' with { type: 'text' };
 import promote from './promote.sh?raw' with { type: 'text' };
 import prove from './prove.sh?raw' with { type: 'text' };
 import readSource from './read-source.sh?raw' with { type: 'text' };
@@ -16,10 +17,12 @@ import reportSql from './report.sql?raw' with { type: 'text' };
 import { reportFrom } from './report.ts';
 import resume from './resume.sh?raw' with { type: 'text' };
 import seenShutdown from './seen-shutdown.sh?raw' with { type: 'text' };
+import session from './session.sh?raw' with { type: 'text' };
 import settingsSql from './settings.sql?raw' with { type: 'text' };
 import sourceSql from './source.sql?raw' with { type: 'text' };
 import prelude from './step.sh?raw' with { type: 'text' };
 import stop from './stop.sh?raw' with { type: 'text' };
+import storeSettings from './store-settings.sh?raw' with { type: 'text' };
 import wait from './wait.sh?raw' with { type: 'text' };
 
 /** For a step that has to replay the log or write the changed pages. */
@@ -28,9 +31,11 @@ const MAX_SETTINGS_BYTES = 8 * 2 ** 20;
 
 /** Without its marker file, an entrypoint would run the chart's init scripts again on a promoted standby's data. */
 const MARKERS = pathsOf(FAMILIES, 'markers').map((name) => `../${name}`);
-const SETTINGS = compact(settingsSql).replace('MARKERS', MARKERS.join());
+const MOUNTS = compact(mountsSql);
+const SETTINGS = compact(settingsSql).replace('MARKERS', MARKERS.join()).replace('MOUNTS', MOUNTS);
 const SOURCE = compact(sourceSql);
 const REPORT = compact(reportSql)
+  .replace('MOUNTS', MOUNTS)
   .replace('SOURCE', () => SOURCE)
   .replace('SETTINGS', () => SETTINGS);
 
@@ -46,13 +51,13 @@ function step(script: string, { term, names = [], bytes = 0, avoid = '' }: Argum
   const invalid = names.find((name) => !/^[a-z0-9_]+$/.test(name));
   if (invalid !== undefined) throw new Error(`"${invalid}" is not the name of a standby or a slot`);
   const whole = [assign('SOURCE_SQL', SOURCE), prelude, script, 'printf @done@'].join('\n');
-  return shell([...LOGIN, assign('STEP', whole), locked], String(term), names.join(), String(bytes), avoid);
+  return shell([session, ...LOGIN, assign('STEP', whole), locked], String(term), names.join(), String(bytes), avoid);
 }
 
 export const postgresqlStandbys: StandbyDriver = {
   async report(exec, leader) {
     const address = leader === undefined ? [] : [leader.address, String(leader.port)];
-    return reportFrom(await exec(shell([...LOGIN, assign('REPORT_SQL', REPORT), report], ...address)));
+    return reportFrom(await exec(shell([session, ...LOGIN, assign('REPORT_SQL', REPORT), report], ...address)));
   },
   async waitFor(exec, { term, names, keepBytes }) {
     await exec(step(wait, { term, names, bytes: keepBytes }));
@@ -70,12 +75,10 @@ export const postgresqlStandbys: StandbyDriver = {
   },
   async copySettings(leader, standby, { term }) {
     const printed = await leader(psql(SETTINGS), { maxBytes: MAX_SETTINGS_BYTES });
-    // The check keeps a transfer that was cut short from replacing a whole copy.
-    const store = `copy=$(cat); case $copy in *'}') printf '%s\\n' "$copy" | put perdure-leader-settings ;; *) exit 1 ;; esac`;
-    await standby(step(store, { term }), { input: printed });
+    await standby(step(storeSettings, { term }), { input: printed });
   },
   async promote(exec, { term, slots }) {
-    await exec(step(promote, { term, names: slots }), SLOW);
+    await exec(step(`${assign('SETTINGS_SQL', SETTINGS)}\n${promote}`, { term, names: slots }), SLOW);
   },
   async demote(leader, standby, { term }) {
     await leader(step(demote, { term }), { input: await standby(step(readSource, { term })) });
@@ -84,7 +87,7 @@ export const postgresqlStandbys: StandbyDriver = {
     await exec(step(resume, { term }), SLOW);
   },
   async flush(exec) {
-    await exec(psql('checkpoint'), SLOW);
+    await exec(shell([session, ...LOGIN, 'login checkpoint']), SLOW);
   },
   async stop(exec, directory) {
     await exec(shell([stop], directory), SLOW);

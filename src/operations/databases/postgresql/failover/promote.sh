@@ -1,18 +1,30 @@
 # shellcheck shell=sh disable=SC2154
-if holds 'pg_is_in_recovery()'; then
-  [ -n "$(recorded detached)" ] || fail 'it is not detached'
-  holds 'pg_promote(true, 600)' || fail 'it is still replaying WAL'
+# The mark lets the step be repeated after it has replaced the settings. A base backup skips its name.
+mark=pgsql_tmp.promoted
+if [ -n "$(recorded detached)" ]; then
+  [ -s "$LEADER_SETTINGS" ] || fail "it has no copy of the leader's settings"
+else
+  grep -qsx "$STEP_TERM" "$mark" || fail 'it is not detached'
 fi
-sql -c "select pg_create_physical_replication_slot(name) from unnest('{$STEP_NAMES}'::text[]) name
-  where name not in (select slot_name from pg_replication_slots)" >/dev/null
+end_recovery
+# The promotion has dropped any incomplete record at the end. Padding keeps the position from going back.
+sql -c "select pg_logical_emit_message(false, 'perdure', repeat(' ', least(gap, 65536)::int))
+  from pg_wal_lsn_diff(pg_last_wal_receive_lsn(), pg_current_wal_insert_lsn()) gap, generate_series(1, gap, 65536)" \
+  -c "select pg_create_physical_replication_slot(name)
+  from (select unnest('{$STEP_NAMES}'::text[]) except select slot_name from pg_replication_slots) missing (name)" >/dev/null
 # These files take effect at the next start. Until the last is in place, a restarted server is still a detached standby.
-files="json_each_text(pg_read_file('perdure-leader-settings')::json)"
-paths=$(sql -c "select key from $files where key <> 'postgresql.auto.conf'")
-for path in $paths; do
-  content=$(sql -c "select value from $files where key = '$path'")
-  mkdir -p "$(dirname "$path")"
-  [ -L "$path" ] || printf '%s\n' "$content" | base64 -d | put "$path"
-done
-content=$(sql -c "select value from $files where key = 'postgresql.auto.conf'")
-kept=$(printf '%s\n' "$content" | base64 -d | LC_ALL=C sed -E "/^($OUR_WAIT|perdure\\.|primary_(conninfo|slot_name) )/d")
-printf '%s\n' "$kept" "perdure.term = '$STEP_TERM'" | put postgresql.auto.conf
+if [ -n "$(recorded detached)" ]; then
+  own=$(sql -c "$SETTINGS_SQL")
+  sed '$d' "$LEADER_SETTINGS" | while IFS=: read -r content path; do
+    [ "$path" = postgresql.auto.conf ] || [ -L "$path" ] || printf '%s\n' "$content" | base64 -d | put "$path"
+  done
+  # The leader may have deleted a file since this volume was copied.
+  printf '%s\n' "$own" | sed '$d' | while IFS=: read -r _ path; do
+    cut -d : -f 2- "$LEADER_SETTINGS" | grep -qxF -e "$path" || mv -- "$path" "$path.before-promotion"
+  done
+  echo "$STEP_TERM" | put "$mark"
+  kept=$(sed -n 's/:postgresql\.auto\.conf$//p' "$LEADER_SETTINGS" | base64 -d)
+  keeps=$(LC_ALL=C sed -nE "/^$OUR_RETENTION/p" postgresql.auto.conf)
+  printf '%s\n' "$kept" "$keeps" "perdure.term = '$STEP_TERM'" | put postgresql.auto.conf
+fi
+rm -f "$LEADER_SETTINGS"

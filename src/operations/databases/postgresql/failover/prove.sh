@@ -1,11 +1,26 @@
 # shellcheck shell=sh disable=SC2154
-# Commits begin to wait once the checkpointer has reloaded, which it does before it sleeps again. A standby stops
-# counting once its WAL sender has reloaded. Any commit that did not wait for these standbys is before $position.
+# A standby stops counting once its WAL sender has reloaded. Commits begin to wait once the checkpointer has, which can
+# be minutes later. Nothing shows that but a commit that waits, so one session commits empty messages while another watches.
 named="application_name = any ('{$STEP_NAMES}')"
-sleep 0.1
+probe="from pg_stat_activity where application_name = 'perdure-probe'"
+
+commits_wait() {
+  {
+    PGAPPNAME=perdure-probe sql -c 'set log_min_messages = panic; set synchronous_commit = on' -c "do \$\$ begin for i in 1..2000 loop
+      perform pg_logical_emit_message(true, 'perdure', ''::text); commit; perform pg_sleep(0.001); end loop; end \$\$" || :
+  } >/dev/null 2>&1 &
+  seen=$(sql -c "do \$\$ begin while clock_timestamp() < now() + '3s' loop
+      perform pg_sleep(0.0005), pg_stat_clear_snapshot();
+      if exists (select $probe and wait_event = 'SyncRep') then set perdure.waits = t; exit; end if;
+    end loop; end \$\$" -c "select current_setting('perdure.waits', true)") || seen=
+  sql -c "select pg_terminate_backend(pid) $probe" >/dev/null || :
+  wait
+  [ "$seen" = t ]
+}
+
 if soon "current_setting('synchronous_standby_names') = 'ANY 1 ($STEP_NAMES)'
-  and exists (select from pg_stat_activity where backend_type = 'checkpointer' and wait_event in ('CheckpointerMain', 'CheckpointWriteDelay'))
-  and not exists (select from pg_stat_replication where sync_priority > 0 and not $named)"; then
+  and not exists (select from pg_stat_replication where sync_priority > 0 and not $named)" && commits_wait; then
+  # Any commit that did not wait for these standbys is before this position.
   position=$(sql -c 'select pg_current_wal_flush_lsn()')
   if soon "exists (select from pg_stat_replication where $named and sync_priority > 0 and flush_lsn >= '$position')"; then
     echo proved

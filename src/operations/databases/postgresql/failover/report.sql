@@ -4,6 +4,10 @@ select current_setting('data_directory') || E'\n' || (jsonb_build_object(
   'term', coalesce(nullif(current_setting('perdure.term', true), '')::bigint, 0),
   'version', current_setting('server_version_num')::int,
   'fsync', current_setting('fsync')::bool,
+  'mounts', MOUNTS,
+  'brokenFile', coalesce(
+    (select min(coalesce(sourcefile, current_setting('config_file'))) from pg_file_settings where error <> 'setting could not be applied'),
+    (select min(current_setting('hba_file')) from pg_hba_file_rules where type is null and (select size from pg_stat_file(current_setting('hba_file'), true)) > 0)),
   'commandLine', array(select name from pg_settings where source = 'command line'))
 || case when pg_is_in_recovery() then (select jsonb_build_object(
   'role', 'follower',
@@ -12,6 +16,7 @@ select current_setting('data_directory') || E'\n' || (jsonb_build_object(
   'name', name,
   'ownName', coalesce(substring(given from '.*application_name=''?([^ &'']+)'), nullif(current_setting('cluster_name'), ''), 'walreceiver'),
   'hasSource', coalesce(given <> '', false),
+  'hasPassword', coalesce(given ~ 'password|@', false),
   'isAttached', coalesce(current_setting('primary_conninfo') = coalesce(prefix || name, given), false)
     and not exists (select from pg_file_settings where setting = 'FaTaL'),
   'isStreaming', exists (select from pg_stat_wal_receiver where status = 'streaming'),
@@ -40,7 +45,11 @@ else jsonb_build_object(
     (select min(coalesce('role ' || rolname, 'database ' || datname, 'the server'))
       from pg_db_role_setting left join pg_roles r on r.oid = setrole left join pg_database d on d.oid = setdatabase, unnest(setconfig) s
       where s ~* '^synchronous_commit=(off|false|no|0|local|remote_write)$'),
-    (select 'the server' where current_setting('synchronous_commit') not in ('on', 'remote_apply'))),
-  'unloadedFile', (select min(f) from (select sourcefile from pg_file_settings union select current_setting('hba_file')) files (f)
+    (select 'the server' where current_setting('synchronous_commit') not in ('on', 'remote_apply')
+      -- The superuser's own setting can hide the server's.
+      or exists (select from pg_file_settings where applied and lower(name) = 'synchronous_commit' and setting !~* '^(on|true|yes|1|remote_apply)$')),
+    -- A publisher does not send again what a subscriber has confirmed.
+    (select min('subscription ' || subname) from pg_subscription where subenabled and subsynccommit !~* '^(on|true|yes|1|remote_apply)$')),
+  'unloadedFile', (select min(f) from (select sourcefile from pg_file_settings union values (current_setting('hba_file')), (current_setting('ident_file'))) files (f)
     where (pg_stat_file(f, true)).modification > pg_conf_load_time())) end)::text
 from pg_control_system()

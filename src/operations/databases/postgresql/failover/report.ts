@@ -7,6 +7,10 @@ interface CommonRow {
   readonly version: number;
   readonly fsync: boolean;
   readonly commandLine: readonly string[];
+  /** Each ends with a slash. */
+  readonly mounts: readonly string[];
+  /** A configuration file with an error, which blocks a reload and the next start. */
+  readonly brokenFile: string | null;
 }
 
 type LeaderRow = CommonRow &
@@ -14,18 +18,24 @@ type LeaderRow = CommonRow &
     readonly standbyNames: string;
     readonly ownStandbyNames: string;
     readonly logicalSlot: string | null;
-    /** A role, a database or the server, if its commits do not wait until a standby has flushed them. */
+    /** A role, a database, a subscription or the server, if its commits do not wait until a standby has flushed them. */
     readonly asynchronous: string | null;
   };
 
 type StandbyRow = CommonRow &
   Omit<StandbyReport, 'directory' | 'obstacle' | 'leader' | 'freeBytes'> & {
     readonly hasSource: boolean;
+    readonly hasPassword: boolean;
     readonly isDelayed: boolean;
   };
 
 const why = reasons({
   PostgresTooOld: () => 'failover needs PostgreSQL 13 or later',
+  PostgresSkipsWait: (p: { fixedIn: string }) =>
+    `just after a start, this release of PostgreSQL can acknowledge a commit that no standby has. Upgrade to ${p.fixedIn} or later`,
+  PostgresBrokenSettings: (p: { file: string }) => `${p.file} has an error, so the server could not start again`,
+  PostgresOutsideVolume: (p: { path: string }) =>
+    `${p.path} has WAL or tables, and is not on the volume of the data directory, which is all that a failover moves`,
   PostgresNotDurable: () => 'fsync is off, so no commit is durable',
   PostgresSettingOnCommandLine: (p: { setting: string }) =>
     `${p.setting} is on the server's command line, where Perdure cannot override it. Remove that argument from your manifest or values`,
@@ -41,36 +51,60 @@ const why = reasons({
 
 /** Version 13 is the first that applies a new primary_conninfo without a restart. */
 const OLDEST_VERSION = 130000;
+/** By major version, the first minor release in which commits wait even before the checkpointer has started. */
+const FIRST_SAFE_MINOR: Readonly<Record<number, number>> = { 13: 21, 14: 18, 15: 13, 16: 9, 17: 5 };
+const DATA_FOLDERS = /^(pg_wal|pg_tblspc|pg_xact|base|global)\//;
 const OUR_WAIT = 'ANY 1 (perdure_';
 /** By the exit status of pg_isready. */
 const MET: readonly StandbyReport['leader'][] = ['answers', 'starting', 'silent'];
 
-function commonObstacle({ version, fsync, commandLine }: CommonRow, setting: string): Reason | null {
+/** A directory of WAL or tables that is on another mount than the data directory. `links` are lines of report.sh. */
+function pathOutsideVolume(directory: string, mounts: readonly string[], links: readonly string[]): string | undefined {
+  const mountOf = (path: string): string | undefined =>
+    mounts.filter((point) => `${path}/`.startsWith(point)).sort((a, b) => b.length - a.length)[0];
+  const targets = links.map((line) => line.split('\t'));
+  const [, linked] = targets.find(([real = '', target = '']) => mountOf(real) !== mountOf(target)) ?? [];
+  const isMountedInside = (point: string): boolean =>
+    point.startsWith(`${directory}/`) && DATA_FOLDERS.test(point.slice(directory.length + 1));
+  return linked ?? mounts.find(isMountedInside);
+}
+
+function commonObstacle(row: CommonRow, outside: string | undefined, setting: string): Reason | null {
+  const { version, fsync, commandLine, brokenFile } = row;
   if (version < OLDEST_VERSION) return why.PostgresTooOld({});
   if (!fsync) return why.PostgresNotDurable({});
+  if (outside !== undefined) return why.PostgresOutsideVolume({ path: outside });
+  if (brokenFile !== null) return why.PostgresBrokenSettings({ file: brokenFile });
   return commandLine.includes(setting) ? why.PostgresSettingOnCommandLine({ setting }) : null;
 }
 
-function leaderObstacle({ asynchronous, logicalSlot, ownStandbyNames }: LeaderRow): Reason | null {
+function leaderObstacle({ version, asynchronous, logicalSlot, ownStandbyNames }: LeaderRow): Reason | null {
+  const major = Math.floor(version / 10_000);
+  const safeMinor = FIRST_SAFE_MINOR[major] ?? 0;
+  if (version % 10_000 < safeMinor) return why.PostgresSkipsWait({ fixedIn: `${major}.${safeMinor}` });
   if (asynchronous !== null) return why.PostgresAsynchronous({ scope: asynchronous });
   if (logicalSlot !== null) return why.PostgresLogicalSlot({ slot: logicalSlot });
   const { needed } = parseStandbyNames(ownStandbyNames);
   return needed > 1 ? why.PostgresStrongerWait({ needed }) : null;
 }
 
-function standbyObstacle({ hasSource, isDelayed }: StandbyRow): Reason | null {
+function standbyObstacle({ hasSource, hasPassword, commandLine, isDelayed }: StandbyRow): Reason | null {
   if (!hasSource) return why.PostgresNoSource({});
+  // attach.sh needs that setting to keep the password out of the server's log.
+  if (hasPassword && commandLine.includes('log_min_messages'))
+    return why.PostgresSettingOnCommandLine({ setting: 'log_min_messages' });
   return isDelayed ? why.PostgresReplayDelayed({}) : null;
 }
 
 export function reportFrom(printed: string): ServerReport {
-  const [directory = '', json = '', status = '', space = ''] = printed.split('\n');
+  const [directory = '', json = '', status = '', space = '', ...links] = printed.split('\n');
   const row: LeaderRow | StandbyRow = JSON.parse(json);
+  const outside = pathOutsideVolume(directory, row.mounts, links);
   if (row.role === 'leader')
     return {
       ...row,
       directory,
-      obstacle: commonObstacle(row, 'synchronous_standby_names') ?? leaderObstacle(row),
+      obstacle: commonObstacle(row, outside, 'synchronous_standby_names') ?? leaderObstacle(row),
       waitsFor: row.standbyNames.startsWith(OUR_WAIT) ? parseStandbyNames(row.standbyNames).names : [],
       ownWait: parseStandbyNames(row.ownStandbyNames).names.filter((name) => name !== '*'),
     };
@@ -78,7 +112,7 @@ export function reportFrom(printed: string): ServerReport {
   return {
     ...row,
     directory,
-    obstacle: commonObstacle(row, 'primary_conninfo') ?? standbyObstacle(row),
+    obstacle: commonObstacle(row, outside, 'primary_conninfo') ?? standbyObstacle(row),
     ownName: row.ownName.toLowerCase(),
     leader: MET[Number.parseInt(status, 10)] ?? 'unknown',
     freeBytes: blocks * blockBytes,

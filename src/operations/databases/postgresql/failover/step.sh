@@ -4,7 +4,9 @@
 umask 077
 OUR_WAIT="synchronous_standby_names = 'ANY 1 \\(perdure_"
 OUR_SOURCE="primary_conninfo = '.*[ ?&]application_name=perdure_[a-z0-9_]*'\$|perdure\\.(name|detached) "
+OUR_RETENTION="wal_keep_size = '\\+"
 OUR_MUTE="log_min_messages = 'FaTaL'"
+LEADER_SETTINGS=perdure-leader-settings
 
 sql() { psql -XAtqw -d postgres -v ON_ERROR_STOP=1 "$@"; }
 fail() { echo "$1" >&2; exit 1; }
@@ -21,13 +23,22 @@ soon() {
   done
 }
 
+# give_to_server FILE: is for a step that runs as root.
+give_to_server() { [ "$(id -u)" != 0 ] || chown "$(stat -c %u:%g .)" "./$1"; }
+
+make_directory() {
+  [ -d "$1" ] || { make_directory "$(dirname "./$1")" && mkdir "./$1" && give_to_server "$1" && sync "./$1/.."; }
+}
+
 # put FILE: durably replaces a file with the input. A base backup skips the temporary name.
 put() {
   cat >pgsql_tmp.perdure
-  [ "$(id -u)" != 0 ] || chown "$(stat -c %u:%g .)" pgsql_tmp.perdure
+  give_to_server pgsql_tmp.perdure
   sync pgsql_tmp.perdure
-  mv pgsql_tmp.perdure "$1"
-  sync .
+  parent=./$1
+  make_directory "${parent%/*}"
+  mv pgsql_tmp.perdure "./$1"
+  sync "${parent%/*}"
 }
 
 # edit PATTERN [LINE...]: replaces the lines that begin with a pattern, and records the term.
@@ -43,11 +54,12 @@ apply() {
   soon "current_setting('perdure.term', true) = '$STEP_TERM' and $1" || fail 'a reload has no effect; see pg_file_settings'
 }
 
-# Prints a line that keeps WAL for standbys, if the server keeps none. Unlike a slot, it cannot fill the volume.
+# Prints a line that keeps WAL for standbys, if the user's own settings keep none. Unlike a slot, it cannot fill the volume.
 retention() {
   quarter=$(($(stat -f -c '%a * %S' pg_wal/) / 4))
-  if [ "$STEP_BYTES" != 0 ] && holds "current_setting('wal_keep_size') = '0'"; then
-    echo "wal_keep_size = '$(((quarter < STEP_BYTES ? quarter : STEP_BYTES) / 1048576))MB'"
+  has_own="exists (select from pg_file_settings where lower(name) = 'wal_keep_size' and setting !~ '^([+]|0[^0-9]*\$)')"
+  if [ "$STEP_BYTES" != 0 ] && holds "not $has_own"; then
+    echo "wal_keep_size = '+$(((quarter < STEP_BYTES ? quarter : STEP_BYTES) / 1048576))MB'"
   fi
 }
 
@@ -62,6 +74,16 @@ replace_source() {
   own=$(source_line primary_conninfo given 'not is_own')
   [ -z "$(recorded detached)" ] || OUR_SOURCE="$OUR_SOURCE|primary_conninfo = ''\$"
   edit "$OUR_SOURCE|$OUR_WAIT" "$own" "$@"
+}
+
+# Promotes a standby. A query that conflicts with the replay would hold that up, for ever with some settings.
+end_recovery() {
+  seconds=0
+  until holds 'case when pg_is_in_recovery() then pg_promote(true, 1) else true end' 2>/dev/null; do
+    [ $((seconds += 1)) -lt 600 ] || fail 'it is still replaying WAL'
+    sql -c "select pg_terminate_backend(pid) from pg_stat_activity where pg_is_in_recovery() and pid <> pg_backend_pid()
+      and backend_type = 'client backend' and (xact_start is not null or backend_xmin is not null)" >/dev/null
+  done
 }
 
 latest=$(recorded term)
