@@ -28,9 +28,9 @@ webhook:
 # `webhook.port` must then be free on the nodes, and the namespace must allow such pods.
 hostNetwork: false
 
-# Bring back the members that a killed command has left down. See docs/changes.md.
+# Bring back the members that a killed command has left down (docs/changes.md), and fail over (docs/failover.md).
 # In the namespaces that it serves, this lets the operator manage StatefulSets, claims, their volumes, ConfigMaps,
-# Endpoints and PodDisruptionBudgets.
+# Endpoints, PodDisruptionBudgets and NetworkPolicies, and create Secrets.
 recovery: true
 
 # Grow the volumes of StatefulSets that opt in with an annotation. See docs/resize.md.

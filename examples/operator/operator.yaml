@@ -118,6 +118,10 @@ rules:
   - { apiGroups: [""], resources: [services], verbs: [patch] }
   - { apiGroups: [policy], resources: [poddisruptionbudgets], verbs: [get, create, update, patch] }
   - { apiGroups: [""], resources: [endpoints], verbs: [get, list, create, update, patch, delete] }
+  # To run standbys: their password, their disruption budget, and copies of their leader's NetworkPolicies.
+  - { apiGroups: [""], resources: [secrets], verbs: [create] }
+  - { apiGroups: [policy], resources: [poddisruptionbudgets], verbs: [delete] }
+  - { apiGroups: [networking.k8s.io], resources: [networkpolicies], verbs: [list, create, update, delete] }
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -405,9 +409,9 @@ spec:
     namespaceSelector:
       matchExpressions: [{ key: kubernetes.io/metadata.name, operator: In, values: [kube-system, kube-public, kube-node-lease] }]
     resourceRules:
-      - apiGroups: ["", apps, batch]
+      - apiGroups: ["", apps, batch, policy, networking.k8s.io]
         apiVersions: [v1]
-        resources: [pods, pods/exec, pods/proxy, pods/portforward, pods/ephemeralcontainers, services, configmaps, persistentvolumeclaims, statefulsets, jobs]
+        resources: [pods, pods/exec, pods/proxy, pods/portforward, pods/ephemeralcontainers, services, configmaps, persistentvolumeclaims, statefulsets, jobs, secrets, poddisruptionbudgets, networkpolicies]
         operations: ["*"]
   matchConditions:
     - name: by-the-operator
@@ -415,7 +419,8 @@ spec:
   validations:
     - reason: Forbidden
       message: this namespace is in the operator's value excludedNamespaces
-      expression: "false"
+      # The operator may run in such a namespace itself, and keeps the keys of its webhook there.
+      expression: request.resource.resource == 'secrets' && request.name == 'perdure-operator-webhook'
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

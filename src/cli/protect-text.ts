@@ -1,6 +1,6 @@
 import { formatDocuments } from '../operations/backup/documents.ts';
-import { listed } from '../operations/base/text.ts';
-import type { FirstBackup, ProtectPlan, ProtectResult } from '../operations/protect/options.ts';
+import { counted, listed } from '../operations/base/text.ts';
+import type { FailoverPlan, FirstBackup, ProtectPlan, ProtectResult } from '../operations/protect/options.ts';
 import { bullets } from './operator-text.ts';
 import { objectLines } from './protect-objects.ts';
 
@@ -20,19 +20,36 @@ const settingLines = (settings: ProtectPlan['settings'] = []): readonly string[]
     })),
   );
 
+function standbyLines({ leader, standbys, runs }: FailoverPlan): readonly string[] {
+  if (runs === undefined) return [];
+  const { set, size, isNew, addsRule } = runs;
+  return [
+    `The operator runs ${counted(standbys.length, 'standby')} in sts/${set}, on other nodes, each with the resources of ${leader} and a claim of ${size}.`,
+    ...(isNew
+      ? [`They copy ${leader} first, which puts load on it. It gets an account for them, and keeps its log for them.`]
+      : []),
+    ...(addsRule ? [`${addsRule.file} gets the line: ${addsRule.rule}`] : []),
+  ];
+}
+
+function costOf({ leader, waitMs, runs }: FailoverPlan): string {
+  if (waitMs === null) return 'The cost of that could not be measured';
+  const measured = `${waitMs.toFixed(1)} ms`;
+  return runs?.isNew
+    ? `That adds a network round trip to a commit, and a write that takes ${measured} on the disk of ${leader}, as measured now`
+    : `That adds ${measured} to a commit, as measured now`;
+}
+
 function failoverLines(plan: ProtectPlan['armsFailover']): readonly string[] {
   if (plan === undefined) return [];
-  const { leader, standbys, waitMs, leftOut } = plan;
-  const cost =
-    waitMs === null
-      ? 'The cost of that could not be measured'
-      : `That adds ${waitMs.toFixed(1)} ms to a commit, as measured now`;
+  const { leader, standbys, leftOut } = plan;
   const alone =
     standbys.length === 1
       ? [`If ${standbys[0]} stops, commits pause until the operator ends the wait. A second standby avoids that.`]
       : [];
   return [
-    `For failover, each commit on ${leader} will wait until ${standbys.join(' or ')} has it on disk. ${cost}. No pod restarts.`,
+    ...standbyLines(plan),
+    `For failover, each commit on ${leader} will wait until ${standbys.join(' or ')} has it on disk. ${costOf(plan)}. No pod restarts.`,
     ...alone,
     ...bullets('These members cannot take over:', leftOut),
   ];

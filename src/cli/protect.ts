@@ -70,6 +70,7 @@ export function registerProtect(program: Command): void {
       '--failover',
       'make commits wait for a standby, and let the operator replace a lost leader; PostgreSQL only',
     )
+    .option('--standbys <count>', 'how many standbys the operator runs for a single server; default: 2', Number)
     .option('--no-failover', 'turn failover off again')
     .option('--gate-owned', 'also gate a StatefulSet that another operator controls')
     .option('--dry-run', 'print the plan, and change nothing; -o yaml prints only the objects, for Git')

@@ -7,6 +7,7 @@ import type { Connection } from '../client/kubeconfig.ts';
 import { STATEFUL_SETS } from '../client/resources.ts';
 import { DATA_POLICIES } from '../operations/base/data-policy.ts';
 import { isMarkedForFailover } from '../operations/base/failover.ts';
+import { standbyOf } from '../operations/base/standby-set.ts';
 import { watchedJournalOf } from '../operations/base/watched-journal.ts';
 import { updateCrds } from '../operations/crds/outdated.ts';
 import { followsManifest } from '../operations/growth/settings.ts';
@@ -60,7 +61,7 @@ const followCommands = (options: RecoveryOptions): (() => void) =>
 const followFailover = (options: RecoveryOptions): (() => void) =>
   onDemand(
     options,
-    (object) => object.spec?.failover !== undefined || isMarkedForFailover(object),
+    (object) => object.spec?.failover !== undefined || isMarkedForFailover(object) || standbyOf(object) !== undefined,
     async () => (await import('../operations/recovery/failover/controller.ts')).startFailover,
   );
 

@@ -225,6 +225,11 @@ spec:
                     enabled:
                       description: Make commits wait for a standby, and let the operator promote one in place of a lost leader.
                       type: boolean
+                    standbys:
+                      description: How many standbys the operator runs beside a single server. They serve reads through services.follower, which then defaults to POLICY-follower. Default 0.
+                      type: integer
+                      minimum: 0
+                      maximum: 5
                 certificates:
                   description: What happens when a certificate in one of the pod's Secrets is renewed.
                   type: object
@@ -940,13 +945,13 @@ spec:
                         description: The command that overrides the hold once.
                         type: string
                 conditions:
-                  description: Settled is true when nothing is left to do. ServicesKept is true when the role Services exist. Healthy is true when every member answered and the database has no problem. CanFailOver is present while failover is enabled. Guarded is present, and false, while the webhooks do not cover the policy. Ready, Reconciling and Stalled summarize them for GitOps tools.
+                  description: Settled is true when nothing is left to do. ServicesKept is true when the role Services exist. Healthy is true when every member answered and the database has no problem. CanFailOver is present while failover is enabled, and StandbysReady while the operator runs standbys. Guarded is present, and false, while the webhooks do not cover the policy. Ready, Reconciling and Stalled summarize them for GitOps tools.
                   type: array
                   items:
                     type: object
                     properties:
                       type:
-                        description: Settled, ServicesKept, Healthy, CanFailOver, Guarded, Ready, Reconciling or Stalled.
+                        description: Settled, ServicesKept, Healthy, CanFailOver, StandbysReady, Guarded, Ready, Reconciling or Stalled.
                         type: string
                       status:
                         description: True or False. Healthy and Ready can also be Unknown.

@@ -38,9 +38,9 @@ spec:
     namespaceSelector:
       matchExpressions: [{ key: kubernetes.io/metadata.name, operator: In, values: {{ toJson .Values.excludedNamespaces }} }]
     resourceRules:
-      - apiGroups: ["", apps, batch]
+      - apiGroups: ["", apps, batch, policy, networking.k8s.io]
         apiVersions: [v1]
-        resources: [pods, pods/exec, pods/proxy, pods/portforward, pods/ephemeralcontainers, services, configmaps, persistentvolumeclaims, statefulsets, jobs]
+        resources: [pods, pods/exec, pods/proxy, pods/portforward, pods/ephemeralcontainers, services, configmaps, persistentvolumeclaims, statefulsets, jobs, secrets, poddisruptionbudgets, networkpolicies]
         operations: ["*"]
   matchConditions:
     - name: by-the-operator
@@ -48,7 +48,8 @@ spec:
   validations:
     - reason: Forbidden
       message: this namespace is in the operator's value excludedNamespaces
-      expression: "false"
+      # The operator may run in such a namespace itself, and keeps the keys of its webhook there.
+      expression: request.resource.resource == 'secrets' && request.name == 'perdure-operator-webhook'
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

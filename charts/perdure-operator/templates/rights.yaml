@@ -112,6 +112,10 @@ rules:
   - { apiGroups: [""], resources: [services], verbs: [patch] }
   - { apiGroups: [policy], resources: [poddisruptionbudgets], verbs: [get, create, update, patch] }
   - { apiGroups: [""], resources: [endpoints], verbs: [get, list, create, update, patch, delete] }
+  # To run standbys: their password, their disruption budget, and copies of their leader's NetworkPolicies.
+  - { apiGroups: [""], resources: [secrets], verbs: [create] }
+  - { apiGroups: [policy], resources: [poddisruptionbudgets], verbs: [delete] }
+  - { apiGroups: [networking.k8s.io], resources: [networkpolicies], verbs: [list, create, update, delete] }
 {{- end }}
 {{- include "perdure.growthRules" . }}
 {{- include "perdure.scaleUpRules" . }}

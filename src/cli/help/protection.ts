@@ -9,17 +9,19 @@ export const PROTECTION: Task = {
         Store:
           '--store --store-size --credentials-secret --identity --store-ca --key-file --encryption-secret --restic-image',
         Schedules: '--schedule --test-schedule --log-schedule --no-log --allow-movers --accept',
+        Failover: '--failover --standbys --no-failover',
         Rollouts: '--gate-owned',
       },
       examples: {
         'Gate rollouts and drains, and back up to a bucket':
           'perdure protect sts/db -n shop --store s3://backups/shop --credentials-secret s3 --key-file ~/shop.key',
+        'Fail over when a node of PostgreSQL is lost': 'perdure protect sts/db -n shop --failover',
         'See the plan first': 'perdure protect sts/db -n shop --store pvc:backups --dry-run',
         'Write the objects for Git': 'perdure protect sts/db -n shop --store pvc:backups -o yaml > protect.yaml',
       },
       exits: {
         0: 'each protection that it set up was seen to work; or the plan was only printed',
-        1: 'a gate or the first backup is not confirmed, the health or data of the database is in doubt, the plan was declined, or an error',
+        1: 'a gate, failover or the first backup is not confirmed, the health or data of the database is in doubt, the plan was declined, or an error',
         2: 'the protection is set up, but a restore would lack data: the log is not shipped, or the backup is partial or a live copy',
       },
     },

@@ -24,6 +24,7 @@ import {
   policyFor,
   policySpec,
 } from '../base/data-policy.ts';
+import { FAILOVER_ANNOTATION } from '../base/failover.ts';
 import type { PersistentVolumeClaim, Pod, StatefulSet } from '../base/observed.ts';
 import { nullIfMissing, unlessForbidden } from '../base/reads.ts';
 import {
@@ -51,6 +52,7 @@ const LOCAL_ANNOTATIONS = [
   OVERRIDE_ANNOTATION,
   OVERRIDE_EXPIRY_ANNOTATION,
   RESTORE_ANNOTATION,
+  FAILOVER_ANNOTATION,
   FORMER_UIDS_ANNOTATION,
   LINEAGE_ANNOTATION,
   ORIGINAL_UID_ANNOTATION,

@@ -106,6 +106,8 @@ export interface PolicySpec {
   readonly scaleUp?: ScaleUpSpec | undefined;
   /** Commits wait for a standby, and the operator replaces a leader that is lost. */
   readonly failsOver: boolean;
+  /** How many standbys the operator runs for that. */
+  readonly standbys: number;
   /** Present if renewed certificates are to be reloaded. */
   readonly certificates?: { readonly restart: boolean } | undefined;
 }
@@ -415,7 +417,12 @@ export function policySpec(policy: KubeObject | undefined): PolicySpec {
   const spec: unknown = policy?.spec;
   const given = isRecord(spec) ? spec : {};
   const rollout = isRecord(given.rollout) ? given.rollout : {};
-  const services = (isRecord(given.services) ? given.services : {}) as PolicySpec['services'];
+  const failover = isRecord(given.failover) ? given.failover : {};
+  const standbys = failover.enabled === true ? numberOr(failover.standbys, 0) : 0;
+  const services: PolicySpec['services'] = {
+    ...(standbys > 0 && { follower: `${policy?.metadata.name}-follower` }),
+    ...(isRecord(given.services) && given.services),
+  };
   const certificates = isRecord(given.certificates) ? given.certificates : {};
   return {
     connection: isRecord(given.connection) ? given.connection : {},
@@ -433,7 +440,8 @@ export function policySpec(policy: KubeObject | undefined): PolicySpec {
     allowUnchecked: rollout.allowUnchecked === true,
     analysis: analysisSpec(rollout.analysis),
     scaleUp: scaleUpSpec(given.scaleUp),
-    failsOver: isRecord(given.failover) && given.failover.enabled === true,
+    failsOver: failover.enabled === true,
+    standbys,
     certificates: certificates.reload === true ? { restart: certificates.restart !== false } : undefined,
   };
 }

@@ -16,6 +16,7 @@ import {
   type ChangeResult,
   inSequence,
   memberOf,
+  NO_WORK,
   type Run,
   refuse,
   type Step,
@@ -75,7 +76,12 @@ function maySync(kept: VolumeSet, { name, pod }: Member, { claims = [] }: Rebuil
   return isRecent(kept, now) || isUnreadySince(kept, pod);
 }
 
-async function plan(run: Run, view: View, options: RebuildOptions, earlier: ChangeState | undefined): Promise<Work> {
+async function plan(
+  run: Run,
+  view: View,
+  options: RebuildOptions & { readonly awaitsSync: boolean },
+  earlier: ChangeState | undefined,
+): Promise<Work> {
   const { snapshot, set } = view;
   const member = memberOf(snapshot.facts, options.member);
   const { name } = member;
@@ -87,6 +93,7 @@ async function plan(run: Run, view: View, options: RebuildOptions, earlier: Chan
     maySync(each, member, options, snapshot.now),
   );
   if (syncing !== undefined || earlier?.keptVolumes.length) {
+    if (!options.awaitsSync) return NO_WORK;
     const description = `wait until ${name} has caught up on the volume that it got earlier`;
     const risks = syncing === undefined ? [] : [`to start over, first go back: ${commandFor('use', syncing)}`];
     const sync: Step = { name: 'sync', description, run: (within) => untilHealthy(within, name) };
@@ -122,7 +129,7 @@ async function plan(run: Run, view: View, options: RebuildOptions, earlier: Chan
       set,
       member: name,
       incoming,
-      gate: { ...gate, judge },
+      gate: { ...gate, judge, staysBroken: !options.awaitsSync },
       reason,
       // The new volumes get the leader's data, and no copy of the old ones. Those may have files beside the database, writes
       // that no log records, or writes that the leader has lost and since overtaken.
@@ -146,17 +153,31 @@ async function plan(run: Run, view: View, options: RebuildOptions, earlier: Chan
   return inSequence(stop, copy, { steps: [], risks: noted('guarded', risks), volumeSets: 1 });
 }
 
-/** Gives a replica a new volume with the leader's data, once another member is proved to hold the data. @throws OperationError */
-export function rebuild(options: RebuildOptions, context: OperationContext): Promise<ChangeResult> {
+function commandOf(options: RebuildOptions): string {
   const { name, member, claims } = options;
-  const command = commandLine(`rebuild pod/${/^\d+$/.test(member) ? `${name}-${member}` : member}`, options, {
+  return commandLine(`rebuild pod/${/^\d+$/.test(member) ? `${name}-${member}` : member}`, options, {
     claim: claims?.join(),
     discard: accepts(options, 'replica-data'),
   });
-  return changeMembers(context, options, {
+}
+
+const change = (options: RebuildOptions, context: OperationContext, awaitsSync: boolean): Promise<ChangeResult> =>
+  changeMembers(context, options, {
     details: { operation: 'rebuild' },
     isRepair: true,
-    command,
-    plan: (run, view, earlier) => plan(run, view, options, earlier),
+    command: commandOf(options),
+    plan: (run, view, earlier) => plan(run, view, { ...options, awaitsSync }, earlier),
   });
-}
+
+/** Gives a replica a new volume with the leader's data, once another member is proved to hold the data. @throws OperationError */
+export const rebuild = (options: RebuildOptions, context: OperationContext): Promise<ChangeResult> =>
+  change(options, context, true);
+
+/** The operator has its own evidence that the leader has lost nothing. */
+const asOperator = (options: RebuildOptions): RebuildOptions => ({ ...options, accept: ['replica-data'] });
+
+/** The operator's rebuild. It gives up the lock before the copy begins, because no failover can start under that lock. */
+export const beginRebuild = (options: RebuildOptions, context: OperationContext): Promise<ChangeResult> =>
+  change(asOperator(options), context, false);
+
+export const commandOfBegunRebuild = (options: RebuildOptions): string => commandOf(asOperator(options));

@@ -17,6 +17,7 @@ import { recoveryOf, remainsOf } from '../custody/recover.ts';
 import { accepts } from '../custody/risks.ts';
 import { exchangesOf } from '../custody/swap/bindings.ts';
 import { releaseSet } from '../custody/swap/release.ts';
+import { returnReplicaSets, startReplicaSets } from '../custody/swap/replica-sets.ts';
 import { isCommitted, withoutLost } from '../custody/swap/run-swap.ts';
 import { isMeantFor, startIncoming, swapVolumes } from '../custody/swap/swap.ts';
 import { undoSwap } from '../custody/swap/use-set.ts';
@@ -250,6 +251,7 @@ export async function settleCutOver(run: Run): Promise<boolean> {
   if (incoming === undefined) await forgetSecrets(context, options.namespace, cutOver.id);
   else await endSwap(run, cutOver, incoming, swap);
   const isStarted = cutOverIn(journal.state)?.phase === 'committed';
+  await (isStarted ? startReplicaSets : returnReplicaSets)(context, options.namespace, options.name);
   await journal.save({ replacement: undefined });
   return isStarted;
 }

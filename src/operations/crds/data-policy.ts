@@ -1,3 +1,4 @@
+import { MAX_STANDBYS } from '../base/standby-set.ts';
 import { crd, flag, freeForm, integer, listOf, number, object, observedStatus, strings, text, time } from './schema.ts';
 
 const service = (description: string) => text(description, { maxLength: 63, format: 'k8s-short-name' });
@@ -112,6 +113,10 @@ const spec = object('How the StatefulSet is rolled out, drained and scaled down.
   }),
   failover: object('What happens when the leader of a PostgreSQL database is lost.', {
     enabled: flag('Make commits wait for a standby, and let the operator promote one in place of a lost leader.'),
+    standbys: integer(
+      'How many standbys the operator runs beside a single server. They serve reads through services.follower, which then defaults to POLICY-follower. Default 0.',
+      { minimum: 0, maximum: MAX_STANDBYS },
+    ),
   }),
   certificates: object("What happens when a certificate in one of the pod's Secrets is renewed.", {
     reload: flag('Make the server reload it, and check that it is presented to clients.'),
@@ -373,9 +378,11 @@ const status = observedStatus('What the policy is doing.', {
   }),
   conditions: {
     ...listOf(
-      'Settled is true when nothing is left to do. ServicesKept is true when the role Services exist. Healthy is true when every member answered and the database has no problem. CanFailOver is present while failover is enabled. Guarded is present, and false, while the webhooks do not cover the policy. Ready, Reconciling and Stalled summarize them for GitOps tools.',
+      'Settled is true when nothing is left to do. ServicesKept is true when the role Services exist. Healthy is true when every member answered and the database has no problem. CanFailOver is present while failover is enabled, and StandbysReady while the operator runs standbys. Guarded is present, and false, while the webhooks do not cover the policy. Ready, Reconciling and Stalled summarize them for GitOps tools.',
       {
-        type: text('Settled, ServicesKept, Healthy, CanFailOver, Guarded, Ready, Reconciling or Stalled.'),
+        type: text(
+          'Settled, ServicesKept, Healthy, CanFailOver, StandbysReady, Guarded, Ready, Reconciling or Stalled.',
+        ),
         status: text('True or False. Healthy and Ready can also be Unknown.'),
         reason: text(
           'For Settled, the phase. For ServicesKept, Kept or Failed. For Healthy, the reason of the most severe problem. For the others, the reason of the phase or of that problem.',

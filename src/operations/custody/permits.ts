@@ -5,6 +5,7 @@ import type { KubeObject } from '../../schema/object.ts';
 import type { Context } from '../base/context.ts';
 import type { PersistentVolume, PersistentVolumeClaim, Pod } from '../base/observed.ts';
 import { RESTORE_ANNOTATION } from '../base/set-identity.ts';
+import { standbyOf } from '../base/standby-set.ts';
 import { nameOf } from '../workload/objects.ts';
 import type { Verdict } from './decide.ts';
 import type { JournalState, RestoreRecord } from './record.ts';
@@ -72,6 +73,14 @@ export function volumeOutlives(claim: PersistentVolumeClaim, volume: PersistentV
     `deleting claim ${nameOf(claim)} would delete its volume`,
   );
 }
+
+/** For an object of the standbys that the operator runs. It creates them again from the leader's. */
+export const ofStandbys = (object: Pick<KubeObject, 'metadata'>): Permit<'remove'> =>
+  granted(standbyOf(object) !== undefined, `${nameOf(object)} does not belong to the operator's standbys`);
+
+/** For the claim of such a standby, while its leader sees it follow. */
+export const redundantStandby = (claim: PersistentVolumeClaim, isFollowing: boolean): Permit<'erase'> =>
+  granted(standbyOf(claim) !== undefined && isFollowing, `the leader is not seen to have the data of ${nameOf(claim)}`);
 
 export const neverScheduled = (pod: Pod): Permit<'remove'> =>
   granted(pod.spec.nodeName === undefined, `pod ${nameOf(pod)} has a node`);

@@ -1,6 +1,7 @@
 import type { Caveat } from '../base/caveat.ts';
 import { settingsOf, unreadEnvFrom } from '../base/facts/settings.ts';
 import type { StatefulSet } from '../base/observed.ts';
+import { areLeaderAndStandbys } from '../base/standby-set.ts';
 import type { World } from '../base/world.ts';
 import { configFilesOf } from './config-files.ts';
 import type { Database, Role } from './database.ts';
@@ -51,6 +52,7 @@ export function partnersOf(set: StatefulSet, world: World): readonly StatefulSet
       other.spec.replicas !== 0 &&
       databaseOf(other)?.database.name === name &&
       (sharesService(set, other) ||
+        areLeaderAndStandbys(set, other) ||
         refersTo(set, other) ||
         refersTo(other, set) ||
         configMapsOf(other).some((map) => configMapsOf(set).includes(map))),

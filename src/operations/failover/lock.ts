@@ -20,9 +20,15 @@ export interface Lock {
 
 const PROMOTIONS: readonly string[] = ['failover', 'switchover'];
 
-export async function findLock(context: Context, { namespace, policy, members }: Database): Promise<Lock | undefined> {
-  const workloads = new Set([...setsOf(policy), ...members.map(({ set }) => nameOf(set))]);
-  const reads = [...workloads].flatMap((workload) =>
+export const findLock = (context: Context, { namespace, policy, members }: Database): Promise<Lock | undefined> =>
+  findLockOn(context, namespace, [...setsOf(policy), ...members.map(({ set }) => nameOf(set))]);
+
+export async function findLockOn(
+  context: Context,
+  namespace: string,
+  workloads: readonly string[],
+): Promise<Lock | undefined> {
+  const reads = [...new Set(workloads)].flatMap((workload) =>
     (['change', 'restore'] as const).map(async (operation): Promise<readonly Lock[]> => {
       const journal = await findJournal<Recorded>(context, { operation, namespace, workload });
       if (journal === null) return [];

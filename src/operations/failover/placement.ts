@@ -9,6 +9,7 @@ import { isDone, isTerminating } from '../base/facts/pod-facts.ts';
 import type { Node, Pod } from '../base/observed.ts';
 import { unlessForbidden } from '../base/reads.ts';
 import type { Reason } from '../base/reason.ts';
+import { mayFollow } from '../policy/succession/following.ts';
 import { nameOf } from '../workload/objects.ts';
 import { admitsPod } from '../workload/pods/nodes.ts';
 import type { PlacedMember } from './database.ts';
@@ -54,6 +55,7 @@ export async function whyCannotSucceed(
   if (isTerminating(pod) || claim.metadata.deletionTimestamp !== undefined) return unfit.Leaving({});
   if (directories.leader !== undefined && pathInClaim(leader, directories.leader) !== path)
     return unfit.OtherLayout({});
+  if (!(await mayFollow(context.client, standby.set as KubeObject))) return unfit.CannotBeReplaced({});
   const place = { node: pod.spec.nodeName ?? '' };
   // A leader that has moved in with its standby can still be replaced by it, if only the server has failed.
   if (directories.leader !== undefined && leader.pod?.spec.nodeName === place.node) return unfit.SameNode(place);

@@ -27,7 +27,7 @@ export const failover = reasons({
   MemberUnfit: (p: { member: string; cause: Cause }) => `${p.member}: ${p.cause.message}`,
   NoStandby: (p: { causes: readonly Cause[] }) =>
     p.causes.length === 0
-      ? 'the database has no standby. Add replicas to it'
+      ? 'the database has no standby. Add replicas to it, or set failover.standbys in its DataPolicy'
       : `no standby can take over. ${p.causes.map(({ message }) => message).join('; ')}`,
   StandbyUnconfirmed: (p: { member: string; error: string }) =>
     `${p.member} may have commits that no other standby has, and ${p.error}`,
@@ -57,6 +57,8 @@ export const unfit = reasons({
     `node ${p.node} would not accept the leader's pod, because of a cordon, a taint or the pod's affinity`,
   NodeLacksRoom: (p: { node: string; resource: string }) =>
     `node ${p.node} lacks the ${p.resource} that the leader's pod requests`,
+  CannotBeReplaced: () =>
+    'a failover leaves it an empty volume, and nothing in its StatefulSet or ConfigMaps shows that it then copies the leader',
   VolumeFull: () => 'its volume is almost full',
   NotFollowing: () => 'it does not follow the leader, or is behind',
 });

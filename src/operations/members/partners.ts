@@ -1,4 +1,5 @@
 import type { StatefulSet } from '../base/observed.ts';
+import { areLeaderAndStandbys } from '../base/standby-set.ts';
 import type { DataProfile } from '../databases/profile.ts';
 import { refersTo } from '../databases/roles.ts';
 import { profileFor } from './select.ts';
@@ -27,7 +28,8 @@ export function isOtherComponent(other: StatefulSet, set: StatefulSet): boolean 
 
 /**
  * Finds the other StatefulSets of the same database, such as the replicas of a primary. A candidate counts if it is
- * another component of the same chart installation, or if the pod template of `set` refers to the candidate.
+ * another component of the same chart installation, if the pod template of `set` refers to the candidate, or if one has
+ * the standbys that Perdure runs for the other.
  */
 export function discoverPartners(
   set: StatefulSet,
@@ -41,7 +43,7 @@ export function discoverPartners(
       other.metadata.namespace === set.metadata.namespace &&
       other.metadata.name !== set.metadata.name &&
       other.spec.replicas !== 0 &&
-      (isOtherComponent(other, set) || refersTo(set, other)) &&
+      (isOtherComponent(other, set) || refersTo(set, other) || areLeaderAndStandbys(set, other)) &&
       profileFor(other, profiles) === profile,
   );
 }

@@ -12,7 +12,7 @@ import { objectOf, PolicyReader, type PolicyTarget } from './reader.ts';
 import { about, certificates, progress, type Statement } from './reasons.ts';
 import { ROLE_LABEL, roleChanges } from './roles.ts';
 import { type KeepClaims, runScaleUpStep } from './scale-up/run.ts';
-import { focusOn, governedSets, waitingPartition } from './sets.ts';
+import { focusOn, governedSets, standbySetIn, waitingPartition } from './sets.ts';
 import { isObserved, leadersOf, type PolicySnapshot } from './snapshot.ts';
 import { storeAction, storeDecision, storeEvent } from './store.ts';
 import { FAILED_SWITCHOVER_TIMEOUT_MS, SWITCHOVER_TIMEOUT_MS } from './switchovers.ts';
@@ -104,10 +104,9 @@ export class Executor {
   async #label({ snapshot }: Observation, { leader }: PolicyStatus): Promise<void> {
     const { data, spec } = snapshot;
     if (data === null || !spec.labelRoles) return;
-    const pods = governedSets(snapshot).flatMap(({ members, condemned }) => [
-      ...members.flatMap(({ pod }) => pod ?? []),
-      ...condemned,
-    ]);
+    const pods = [governedSets(snapshot), standbySetIn(snapshot) ?? []]
+      .flat()
+      .flatMap(({ members, condemned }) => [...members.flatMap(({ pod }) => pod ?? []), ...condemned]);
     for (const { member, uid, role } of roleChanges(pods, data, leader, spec.maxLag)) {
       const metadata = { uid, labels: { [ROLE_LABEL]: role } };
       await this.#options.client.patch({ ...PODS, namespace: data.namespace }, member, 'merge', { metadata });

@@ -8,7 +8,9 @@ import { DATA_POLICIES, type DataPolicy, policyFor, policySpec, setsOf } from '.
 import { isOwnedBy } from '../base/facts/owner.ts';
 import { isReady, isTerminating } from '../base/facts/pod-facts.ts';
 import { type SetFacts, setFacts } from '../base/facts/set-facts.ts';
+import { isMarkedForFailover } from '../base/failover.ts';
 import { NOTHING_OBSERVED, type Pod, type StatefulSet } from '../base/observed.ts';
+import { standbyOf, standbySetName } from '../base/standby-set.ts';
 import { shortened } from '../base/text.ts';
 import { World } from '../base/world.ts';
 import { type DataProfile, discoverPartners, profileFor, profilesIn } from '../members/index.ts';
@@ -163,19 +165,32 @@ export class PolicyReader {
     return (await Promise.all(lists)).flat();
   }
 
-  async #partnersOf(sets: readonly StatefulSet[], profiles: readonly DataProfile[], { status }: DataPolicy) {
+  async #partnersOf(sets: readonly StatefulSet[], profiles: readonly DataProfile[], policy: DataPolicy) {
     const [first] = sets;
-    const matchLabels = first && installationLabels(first);
+    if (first === undefined) return [];
+    const { namespace = '', name = '' } = first.metadata;
+    const mayHaveStandbys = policySpec(policy).standbys > 0 || isMarkedForFailover(first);
+    const named = standbyOf(first) ?? (mayHaveStandbys ? standbySetName(name) : undefined);
+    const [ofName, listed] = await Promise.all([
+      named === undefined ? null : this.set(namespace, named),
+      this.#listCandidates(first, policy),
+    ]);
+    const candidates = [...listed.filter(({ metadata }) => metadata.name !== named), ...(ofName ? [ofName] : [])];
+    const others = candidates.filter(({ metadata }) => !sets.some((set) => set.metadata.name === metadata.name));
+    return discoverPartners(first, others as unknown as readonly StatefulSet[], profiles);
+  }
+
+  async #listCandidates(first: StatefulSet, { status }: DataPolicy): Promise<readonly KubeObject[]> {
+    const matchLabels = installationLabels(first);
     const roles = status?.members?.map(({ role }) => role) ?? [];
     // Without labels that identify the installation, finding the database's other StatefulSets means listing the whole
     // namespace. Do that only if there are followers but no leader, which suggests that the leader is in another set.
-    if (!first || (!matchLabels && (roles.includes('leader') || !roles.includes('follower')))) return [];
+    if (!matchLabels && (roles.includes('leader') || !roles.includes('follower'))) return [];
     const { items } = await this.#options.client.list<KubeObject>(
       { ...STATEFUL_SETS, namespace: first.metadata.namespace ?? '' },
       matchLabels ? { labelSelector: labelSelectorMatcher({ matchLabels }).toString() } : {},
     );
-    const others = items.filter(({ metadata }) => !sets.some((set) => set.metadata.name === metadata.name));
-    return discoverPartners(first, others as unknown as readonly StatefulSet[], profiles);
+    return items;
   }
 
   /**

@@ -3,7 +3,9 @@ import type { Client } from '../../client/client.ts';
 import { controllerOf } from '../../client/meta.ts';
 import { SERVICES } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
+import { setsOf } from '../base/data-policy.ts';
 import type { SetFacts } from '../base/facts/set-facts.ts';
+import { STANDBY_OF_LABEL } from '../base/standby-set.ts';
 import { containerFor } from '../members/select.ts';
 import type { PolicyTarget } from './reader.ts';
 import { ROLE_LABEL } from './roles.ts';
@@ -72,7 +74,9 @@ export async function reconcileServices(client: Client, found: PolicyTarget): Pr
   const ports = portsOf(found, items);
   const problems: string[] = [];
   for (const [role, name] of Object.entries(wanted)) {
-    const spec = { selector: { ...selectorOf(found), [ROLE_LABEL]: role }, ports };
+    const isOfStandbys = role === 'follower' && found.snapshot.spec.standbys > 0;
+    const pods = isOfStandbys ? { [STANDBY_OF_LABEL]: setsOf(found.policy)[0]! } : selectorOf(found);
+    const spec = { selector: { ...pods, [ROLE_LABEL]: role }, ports };
     const existing = items.find((service) => service.metadata.name === name);
     if (role === 'follower' && name === wanted.leader) problems.push(`${name} cannot be the Service for both roles`);
     else if (ports.length === 0) problems.push(`${name} would have no port. Add one to the governing Service`);

@@ -4,6 +4,7 @@
 import { IDLE_PARTITION, type PolicyStatus } from '../base/data-policy.ts';
 import { ordinalIn } from '../base/facts/owner.ts';
 import type { Member, SetFacts } from '../base/facts/set-facts.ts';
+import { standbyOf } from '../base/standby-set.ts';
 import { lowestSafePartition, outdatedOf } from './fence.ts';
 import { isObserved, type ObjectSnapshot } from './snapshot.ts';
 
@@ -15,6 +16,10 @@ export const governedSets = ({
   facts,
   ...partners.filter(({ governed }) => governed).map((partner) => partner.facts),
 ];
+
+/** The standbys that the operator runs for the policy. */
+export const standbySetIn = ({ partners = [] }: Pick<ObjectSnapshot, 'partners'>): SetFacts | undefined =>
+  partners.find(({ facts }) => standbyOf(facts.set) !== undefined)?.facts;
 
 export const governedMembers = (snapshot: Pick<ObjectSnapshot, 'facts' | 'partners'>): readonly Member[] =>
   governedSets(snapshot).flatMap(({ members }) => members);

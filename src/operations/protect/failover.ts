@@ -1,24 +1,66 @@
-// `protect --failover`: checks that a database can be armed, and waits until the operator has armed it.
-import { STATEFUL_SETS } from '../../client/resources.ts';
+// `protect --failover`: checks that a database can be armed. apply-failover.ts then waits until the operator has armed it.
+import type { KubeObject } from '../../schema/object.ts';
 import { type Context, OperationError } from '../base/context.ts';
-import { DATA_POLICIES, type DataPolicy } from '../base/data-policy.ts';
-import { failoverCondition, isMarkedForFailover } from '../base/failover.ts';
+import type { DataPolicy } from '../base/data-policy.ts';
 import type { Reason } from '../base/reason.ts';
-import { waitUntil } from '../changes/wait.ts';
-import { execIn, isReplicated, readDatabase } from '../failover/database.ts';
+import { MAX_STANDBYS, standbyOf, standbySetName } from '../base/standby-set.ts';
+import type { LeaderReport } from '../databases/standby-driver.ts';
+import { execIn, isReplicated, type PlacedMember, readDatabase } from '../failover/database.ts';
 import { findLeader, whyUnsupported } from '../failover/find-leader.ts';
 import { about, whyUnarmable, whyUnfit } from '../failover/fitness.ts';
-import { surveyOf } from '../failover/observe.ts';
+import { type Reach, surveyOf } from '../failover/observe.ts';
 import { failover } from '../failover/reasons.ts';
-import { leaderReportIn } from '../failover/survey.ts';
+import { standbys } from '../failover/standby-set/reasons.ts';
+import { readLeader } from '../failover/standby-set/source.ts';
+import { leaderReportIn, type Survey } from '../failover/survey.ts';
 import { memberTransport } from '../members/index.ts';
-import type { FailoverOutcome, FailoverPlan, ProtectOptions } from './options.ts';
-import { gap } from './reasons.ts';
+import type { FailoverPlan, ProtectOptions } from './options.ts';
 
-const TIMEOUT_MS = 120_000;
+/** With two, the loss of one pauses no commit. */
+const DEFAULT_STANDBYS = 2;
 
-/** Changes no data. The measurement adds a few empty records to the log. */
-export async function planFailover(context: Context, policy: DataPolicy): Promise<FailoverPlan | Reason> {
+async function planOwnReplicas(reach: Reach, leader: PlacedMember, survey: Survey): Promise<FailoverPlan | Reason> {
+  const { context, transport, database } = reach;
+  const { identity } = leaderReportIn(survey)!;
+  const leftOut = survey.standbys.flatMap((each) => {
+    const cause = whyUnfit(each, identity);
+    return cause === null ? [] : about(each, cause);
+  });
+  const fit = survey.standbys.filter((each) => whyUnfit(each, identity) === null).map(({ name }) => name);
+  if (fit.length === 0) return failover.NoStandby({ causes: leftOut });
+  const waitMs = await database.driver.measureWait(execIn(context, transport, database, leader));
+  return { leader: leader.name, standbys: fit, waitMs, leftOut };
+}
+
+async function planStandbys(
+  reach: Reach,
+  member: PlacedMember,
+  report: LeaderReport,
+  count: number,
+): Promise<FailoverPlan | Reason> {
+  const leader = await readLeader(reach, member, report);
+  if ('reason' in leader) return standbys.StandbysRefused({ member: member.name, cause: leader });
+  const set = standbySetName(leader.source.set);
+  const ofStandbys = await reach.database.driver.measureWait(leader.exec);
+  return {
+    leader: member.name,
+    standbys: Array.from({ length: count }, (_, ordinal) => `${set}-${ordinal}`),
+    waitMs: ofStandbys ?? (await leader.driver.measureFlush(leader.exec)),
+    leftOut: [],
+    runs: {
+      set,
+      size: member.claim!.spec.resources?.requests?.storage ?? '',
+      isNew: ofStandbys === null,
+      ...(leader.rule !== undefined && { addsRule: { file: leader.access.rulesFile, rule: leader.rule } }),
+    },
+  };
+}
+
+async function planFailover(
+  context: Context,
+  policy: DataPolicy,
+  { standbys: asked }: ProtectOptions,
+): Promise<FailoverPlan | Reason> {
   const database = await readDatabase(context, policy);
   if (!isReplicated(database)) return whyUnsupported(database);
   const transport = memberTransport(context.client, context.clock, undefined, context);
@@ -31,49 +73,35 @@ export async function planFailover(context: Context, policy: DataPolicy): Promis
     return failover.LeaderUnknown({ member: leader.name, error: survey.leader.silence?.error ?? 'it does not lead' });
   const obstacle = whyUnarmable(report, survey);
   if (obstacle !== null) return about(survey.leader, obstacle);
-  const unfit = survey.standbys.flatMap((each) => {
-    const cause = whyUnfit(each, report.identity);
-    return cause === null ? [] : about(each, cause);
-  });
-  const standbys = survey.standbys.filter((each) => whyUnfit(each, report.identity) === null).map(({ name }) => name);
-  if (standbys.length === 0) return failover.NoStandby({ causes: unfit });
-  const waitMs = await database.driver.measureWait(execIn(context, transport, database, leader));
-  return { leader: leader.name, standbys, waitMs, leftOut: unfit };
+  const isSingle = database.members.every((each) => each === leader || standbyOf(each.set) !== undefined);
+  if (!isSingle && asked) return standbys.NotSingleServer({});
+  const count = asked ?? (policy.spec.failover?.standbys || (isSingle ? DEFAULT_STANDBYS : 0));
+  return count > 0 ? planStandbys(reach, leader, report, count) : planOwnReplicas(reach, leader, survey);
 }
 
-/** Sets the policy's field, and waits for the operator. A timeout is an outcome, not an error. */
-export async function applyFailover(
+/**
+ * Changes no data. The measurement adds a few empty records to the log.
+ * @throws OperationError if the database cannot be armed
+ */
+export async function checkFailover(
   context: Context,
   options: ProtectOptions,
-  policy: string,
-): Promise<{ readonly failover: FailoverOutcome; readonly gaps: readonly Reason[] }> {
-  const { client, clock, report } = context;
-  const { namespace, name, failover: enabled } = options;
-  const policies = { ...DATA_POLICIES, namespace };
-  const description = enabled
-    ? 'wait until a standby can take over'
-    : 'wait until commits no longer wait for a standby';
-  report({ kind: 'step', step: 'failover', description });
-  await client.patch(policies, policy, 'merge', { spec: { failover: { enabled } } });
-  let message = 'commits no longer wait for a standby';
-  const whyUnarmed = async (): Promise<string | null> => {
-    const { status = {} } = await client.get<DataPolicy>(policies, policy);
-    const condition = failoverCondition(status, clock.now());
-    message = condition?.message ?? 'no operator has checked it';
-    return condition?.status === 'True' ? null : message;
-  };
-  const whyArmed = async (): Promise<string | null> =>
-    isMarkedForFailover(await client.get({ ...STATEFUL_SETS, namespace }, name))
-      ? 'the operator has not reached every member'
-      : null;
-  const timeoutMs = Math.min(TIMEOUT_MS, options.timeoutMs ?? TIMEOUT_MS);
-  try {
-    const what = enabled ? 'a standby can take over' : 'failover is off';
-    await waitUntil({ context, options: { timeoutMs } }, what, enabled ? whyUnarmed : whyArmed);
-    return { failover: { state: enabled ? 'armed' : 'off', message }, gaps: [] };
-  } catch (error) {
-    context.signal.throwIfAborted();
-    if (!(error instanceof OperationError)) throw error;
-    return { failover: { state: 'unknown', message: error.message }, gaps: [gap.NoFailover({ why: error.message })] };
-  }
+  policy: KubeObject | undefined,
+): Promise<FailoverPlan | undefined> {
+  const { failover: enabled, standbys: count } = options;
+  if (count !== undefined && !enabled) throw new OperationError('--standbys needs --failover');
+  if (count !== undefined && !(Number.isInteger(count) && count >= 0 && count <= MAX_STANDBYS))
+    throw new OperationError(`--standbys must be a whole number from 0 to ${MAX_STANDBYS}`);
+  if (!enabled) return undefined;
+  if (policy === undefined)
+    throw new OperationError('failover needs a PostgreSQL StatefulSet that no other operator controls');
+  const plan = await planFailover(context, policy, options);
+  if ('reason' in plan) throw new OperationError(`it cannot fail over: ${plan.message}`);
+  return plan;
 }
+
+/** The DataPolicy's field `failover`, as the options and the plan want it. */
+export const failoverField = ({ failover: enabled }: ProtectOptions, plan: FailoverPlan | undefined): object => ({
+  enabled,
+  ...(plan?.runs && { standbys: plan.standbys.length }),
+});

@@ -44,6 +44,8 @@ export interface ProtectOptions extends Acceptance {
   readonly allowMovers?: boolean | undefined;
   /** True makes commits wait for a standby, and lets the operator replace a lost leader. False ends that. Default: no change. */
   readonly failover?: boolean | undefined;
+  /** With `failover`, how many standbys the operator runs beside a single server. Default: as many as it has, or 2. */
+  readonly standbys?: number | undefined;
   /** Creates a DataPolicy and a PodDisruptionBudget even if another operator controls the StatefulSet. */
   readonly gateOwned?: boolean | undefined;
   /** If false, a database that only its processes identify is not annotated, and so has no profile. */
@@ -82,6 +84,15 @@ export interface FailoverPlan {
   readonly waitMs: number | null;
   /** Why each other member cannot take over. */
   readonly leftOut: readonly Reason[];
+  /** Present if the operator runs the standbys. */
+  readonly runs?: {
+    readonly set: string;
+    /** Of each standby's claim. */
+    readonly size: string;
+    /** None runs yet, so `waitMs` is the time that the leader's own disk takes. */
+    readonly isNew: boolean;
+    readonly addsRule?: { readonly file: string; readonly rule: string };
+  };
 }
 
 export interface FailoverOutcome {

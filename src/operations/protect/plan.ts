@@ -9,6 +9,7 @@ import type { Recognition, StatefulSet } from '../base/observed.ts';
 import { isMarked } from '../base/protect-mark.ts';
 import type { Reason } from '../base/reason.ts';
 import { specError } from '../base/schedule-times.ts';
+import { standbySetName } from '../base/standby-set.ts';
 import type { World } from '../base/world.ts';
 import { backupMethodOf } from '../databases/backup-methods.ts';
 import { electsLeader } from '../databases/failover.ts';
@@ -205,7 +206,8 @@ export function planProtection(options: Order, facts: ProtectFacts): Protection 
         ? []
         : backupObjects(facts, freeName(options.saved?.name ?? name, schedules), { ...options, store });
   const schedule = backups.at(-1) as BackupSchedule | undefined;
-  const apart = data?.partners?.filter((each) => policy === undefined || !setsOf(policy).includes(each)) ?? [];
+  const covered = policy === undefined ? [] : [...setsOf(policy), standbySetName(name)];
+  const apart = data?.partners?.filter((each) => !covered.includes(each)) ?? [];
   const unprotected = [
     isDeployment(set)
       ? gap.DeploymentUngated({})

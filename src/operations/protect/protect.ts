@@ -20,10 +20,11 @@ import { isAccessBinding } from '../operator/install/access.ts';
 import { describeObject } from '../operator/install/owned.ts';
 import { widened } from '../workload/job-rules.ts';
 import { backsUp } from '../workload/schedules.ts';
+import { applyFailover } from './apply-failover.ts';
 import { whyBackupsFail } from './backup-method.ts';
 import { TEST_LABEL } from './backup-objects.ts';
 import { BLOCKING_BUDGET_CAUSES } from './drains.ts';
-import { applyFailover, planFailover } from './failover.ts';
+import { checkFailover, failoverField } from './failover.ts';
 import { firstBackup, untilServed } from './first-backup.ts';
 import { type Gates, readGates, withLaterHealth } from './gates.ts';
 import { annotate } from './identify.ts';
@@ -53,19 +54,10 @@ interface Prepared {
   readonly settings: LogSettings;
 }
 
-/** @throws OperationError if the database cannot be armed */
-async function checkFailover(context: Context, policy: KubeObject | undefined): Promise<FailoverPlan> {
-  if (policy === undefined)
-    throw new OperationError('failover needs a PostgreSQL StatefulSet that no other operator controls');
-  const plan = await planFailover(context, policy);
-  if ('reason' in plan) throw new OperationError(`it cannot fail over: ${plan.message}`);
-  return plan;
-}
-
 /** The live policy gets the field last, so that a run that is undone has changed no setting. */
-const withFailover = (object: KubeObject, { failover: enabled }: ProtectOptions): KubeObject =>
-  object.kind === 'DataPolicy' && enabled !== undefined
-    ? { ...object, spec: { ...object.spec, failover: { enabled } } }
+const withFailover = (object: KubeObject, options: ProtectOptions, plan: FailoverPlan | undefined): KubeObject =>
+  object.kind === 'DataPolicy' && options.failover !== undefined
+    ? { ...object, spec: { ...object.spec, failover: failoverField(options, plan) } }
     : object;
 
 async function makePlan(context: Context, options: ProtectOptions): Promise<Prepared> {
@@ -76,7 +68,8 @@ async function makePlan(context: Context, options: ProtectOptions): Promise<Prep
   const access = addsSchedule ? await readAccess(context, options) : undefined;
   const { wanted: unmarked, unprotected, ...plan } = planProtection({ ...options, ...log, access }, facts);
   const policy = unmarked.find(({ kind }) => kind === 'DataPolicy');
-  const armsFailover = options.failover ? await checkFailover(context, policy) : undefined;
+  const armsFailover = await checkFailover(context, options, policy);
+  const stays = ({ reason }: Reason): boolean => armsFailover?.runs === undefined || reason !== 'SingleMember';
   const isNew = (object: KubeObject): boolean =>
     isSchedule(object) && !facts.schedules.some(({ metadata }) => metadata.name === object.metadata.name);
   const fitted = await Promise.all(
@@ -125,12 +118,12 @@ async function makePlan(context: Context, options: ProtectOptions): Promise<Prep
     ...(key && { key }),
     ...(widen.length > 0 && { widen }),
     ...(armsFailover && { armsFailover }),
-    manifests: manifests.map((each) => withFailover(each, options)),
+    manifests: manifests.map((each) => withFailover(each, options, armsFailover)),
     create: wanted.filter((_, index) => found[index] === null),
     keep: wanted
       .filter((each, index) => found[index] !== null && !wider[index] && !(plan.addsLog && each === schedule))
       .map(describeObject),
-    unprotected: [...operator.gaps, ...ofMethod, ...ofJobs, ...ofLog, ...unprotected],
+    unprotected: [...operator.gaps, ...ofMethod, ...ofJobs, ...ofLog, ...unprotected.filter(stays)],
   };
   return { plan: whole, settings: new LogSettings(context, facts.set, settings) };
 }
@@ -283,7 +276,7 @@ export async function protect(options: ProtectOptions, given: OperationContext):
   const left = hasLostLog ? await settings.undo() : [];
   const switched =
     options.failover !== undefined && plan.policy !== null
-      ? await applyFailover(context, options, plan.policy)
+      ? await applyFailover(context, options, plan.policy, plan.armsFailover)
       : undefined;
   const gaps = [
     ...result.unprotected,

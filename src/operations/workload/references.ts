@@ -1,8 +1,10 @@
 // The objects that belong to a workload.
+
 import type { StatefulSet } from '../../api/generated/types/apps.ts';
 import type { Container, Pod } from '../../api/generated/types/core.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { labelSelectorMatcher } from '../../schema/selectors.ts';
+import { standbyOf } from '../base/standby-set.ts';
 
 interface Names {
   readonly configMaps: ReadonlySet<string>;
@@ -41,8 +43,9 @@ export function namesNeeded({ spec }: StatefulSet, { optional = true } = {}): Na
 }
 
 export function isServiceOf(set: StatefulSet, pods: readonly Pod[], { metadata, spec }: KubeObject): boolean {
-  // Skip a Service that a DataPolicy owns, because the policy recreates it.
+  // Skip a Service that a DataPolicy owns, or that its standbys use, because the policy recreates it.
   if (metadata.ownerReferences?.some(({ kind }) => kind === 'DataPolicy')) return false;
+  if (standbyOf({ metadata }) !== standbyOf(set)) return false;
   if (metadata.name === set.spec.serviceName) return true;
   const labels = set.spec.template.metadata?.labels ?? {};
   const selector = Object.entries<string>(spec?.selector ?? {});

@@ -144,7 +144,8 @@ export function renamed(
     const { metadata, spec, ...rest } = withTexts(object, edit);
     const name = nameOf(object.kind, metadata.name);
     // The copy's policy must not govern other StatefulSets, and the copy cannot reuse the source's node ports.
-    const { sets: _, healthCheckNodePort: __, ports, ...own } = spec ?? {};
+    // Nor does it get standbys, or commits that wait for them.
+    const { sets: _, failover: ___, healthCheckNodePort: __, ports, ...own } = spec ?? {};
     const free = ports && { ports: (ports as object[]).map((port) => ({ ...port, nodePort: undefined })) };
     const named = object.kind === 'DataPolicy' ? to : name;
     return {

@@ -1,6 +1,7 @@
 // What a change needs to know before it restarts, rebuilds or demotes a member.
 import type { Container } from '../../base/observed.ts';
 import type { StandbyDriver } from '../standby-driver.ts';
+import type { StandbySetDriver } from '../standby-set-driver.ts';
 import type { Seeder } from './seeder.ts';
 
 export interface RestartDriver {
@@ -20,6 +21,8 @@ export interface RestartDriver {
   readonly keepLog?: (lease: string) => readonly string[];
   /** What a follower logs each time that its source no longer has the log that it needs. */
   readonly logRemoved?: RegExp;
+  /** What a follower logs if it has received log that its new leader never had. */
+  readonly logForked?: RegExp;
   /** For a server that may start with other data, and then overwrite the data that it had. */
   readonly copies?: DataCopies;
   /** For a server whose latest writes may be only in its memory, because its volume is full. */
@@ -36,6 +39,8 @@ export interface RestartDriver {
   readonly seeder?: Seeder;
   /** For a database that Perdure can fail over. */
   readonly standbys?: StandbyDriver;
+  /** For such a database whose standbys Perdure can run itself. */
+  readonly standbySet?: StandbySetDriver;
 }
 
 export interface LoadedData {

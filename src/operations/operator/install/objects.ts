@@ -19,7 +19,7 @@ import { type OperatorValues, prometheusWords, scopeFor, servesAll } from './val
 /** On the host's network, a new pod may have no node with a free port until an old one has gone. */
 const WITHOUT_SURGE = { rollingUpdate: { maxSurge: 0, maxUnavailable: 1 } };
 /** How many rules at the end of the workload role only the value `recovery` needs. */
-const RECOVERY_RULES = 10;
+const RECOVERY_RULES = 13;
 const VOLUME_ACCESS = 'perdure-rebind-volumes';
 const EXCLUSION = 'perdure-operator-excluded';
 /** Every pod has 64 MiB there. An emptyDir would make a plain `kubectl drain` refuse the operator's node. */

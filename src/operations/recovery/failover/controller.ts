@@ -16,6 +16,7 @@ import { readPolicyOf } from '../../policy/reader.ts';
 import { nameOf } from '../../workload/objects.ts';
 import type { RecoveryOptions } from '../controller.ts';
 import { Promotions } from './promotions.ts';
+import { startUpkeep } from './upkeep.ts';
 import { DatabaseWatch } from './watch.ts';
 
 /** A round mostly waits, and a dead node makes many of them wait at once. */
@@ -25,7 +26,8 @@ const LONGEST_RETRY_MS = { policies: 5000, sets: 30_000 };
 const failsOver = (policy: DataPolicy | null | undefined): boolean => !!policy && policySpec(policy).failsOver;
 
 /** Returns a function that stops it. A promotion that has begun goes on, because its lock keeps others out. */
-export function startFailover({ client, informers, clock, onError }: RecoveryOptions): () => void {
+export function startFailover(options: RecoveryOptions): () => void {
+  const { client, informers, clock, onError } = options;
   const policies = informers.informer<DataPolicy>(DATA_POLICIES);
   const sets = informers.informer<StatefulSet>(STATEFUL_SETS);
   const steps = controllerTransport(client, clock);
@@ -84,7 +86,9 @@ export function startFailover({ client, informers, clock, onError }: RecoveryOpt
   sets.on({ add: addSet, update: addSet });
   ofPolicies.start();
   ofSets.start();
+  const stopUpkeep = startUpkeep(options, steps, newContext);
   return () => {
+    stopUpkeep();
     ofPolicies.stop();
     ofSets.stop();
     queries.close();

@@ -7,6 +7,7 @@ import type { PersistentVolumeClaim, StatefulSet } from '../../../base/observed.
 import { isMarked } from '../../../custody/created.ts';
 import { bindingOf } from '../../../custody/swap/bindings.ts';
 import { retain } from '../../../custody/swap/rebind.ts';
+import { stopReplicaSets } from '../../../custody/swap/replica-sets.ts';
 import { stopWorkload } from '../../../custody/swap/stop.ts';
 import { newSetId, recordOutgoing, swapVolumes } from '../../../custody/swap/swap.ts';
 import type { WorkloadSet } from '../../../custody/volume-sets/set.ts';
@@ -86,6 +87,7 @@ export async function cutOver(
     );
     await retain(context, outgoing.bindings);
     context.report({ kind: 'waiting', reason: 'stopping all members' });
+    await stopReplicaSets(context, set);
     const stopped = await stopWorkload(context, namespace, set, { needsData: true });
     const records = await recordsAfterStop();
     const digests = await copies.finish();

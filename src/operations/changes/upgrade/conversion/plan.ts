@@ -15,12 +15,13 @@ import { advanced } from '../../../custody/decide.ts';
 import { accepts } from '../../../custody/risks.ts';
 import { successorOf } from '../../../custody/swap/bindings.ts';
 import { checkSwappable } from '../../../custody/swap/preflight.ts';
+import { checkReplicaSets } from '../../../custody/swap/replica-sets.ts';
 import { backupMethodOf } from '../../../databases/backup-methods.ts';
 import type { Converter, Recipe } from '../../../databases/converter.ts';
 import { whyUnique } from '../../../members/health.ts';
 import { containerFor } from '../../../members/index.ts';
 import { Movers, PENDING_MS } from '../../../movers/mover.ts';
-import { allMembers } from '../../../policy/sets.ts';
+import { allMembers, standbySetIn } from '../../../policy/sets.ts';
 import { dataImage, leadersOf, reportOf } from '../../../policy/snapshot.ts';
 import { nameOf } from '../../../workload/objects.ts';
 import { permissions } from '../../../workload/permissions.ts';
@@ -83,7 +84,8 @@ async function choosePrimary(run: Run, view: View, converter: Converter): Promis
     refuse(
       `only ${firstMember(set)} keeps its data in a major upgrade, but the primary is ${listed(leadersOf(snapshot)) || 'not in this StatefulSet'}`,
     );
-  const outside = allMembers(snapshot).find((each) => !members.includes(each));
+  const following = [...members, ...(standbySetIn(snapshot)?.members ?? [])];
+  const outside = allMembers(snapshot).find((each) => !following.includes(each));
   if (outside !== undefined)
     refuse(
       `${outside.name} could not follow the new version. Scale its StatefulSet to 0 first, and give it the new image and empty claims afterwards`,
@@ -218,6 +220,7 @@ export async function planMajor(
   const [claims, emptyClaims] = [ofLeader.map(successorOf), ofReplicas.flat().map(successorOf)];
   await checkNewClaims(run, [...claims, ...emptyClaims]);
   await checkSwappable(run.context, namespace, view.set, [...claims, ...emptyClaims].map(nameOf));
+  await checkReplicaSets(run.context, set);
   const movers = new Movers(run, set, options, null);
   await movers.admit();
   const room = await roomFor(run, movers, view.snapshot.facts, { present: ofLeader, claims }, conversion);

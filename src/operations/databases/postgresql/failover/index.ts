@@ -32,7 +32,7 @@ const MAX_SETTINGS_BYTES = 8 * 2 ** 20;
 /** Without its marker file, an entrypoint would run the chart's init scripts again on a promoted standby's data. */
 const MARKERS = pathsOf(FAMILIES, 'markers').map((name) => `../${name}`);
 const MOUNTS = compact(mountsSql);
-const SETTINGS = compact(settingsSql).replace('MARKERS', MARKERS.join()).replace('MOUNTS', MOUNTS);
+export const SETTINGS = compact(settingsSql).replace('MARKERS', MARKERS.join()).replace('MOUNTS', MOUNTS);
 const SOURCE = compact(sourceSql);
 const REPORT = compact(reportSql)
   .replace('MOUNTS', MOUNTS)
@@ -46,7 +46,7 @@ interface Arguments {
   readonly avoid?: string | undefined;
 }
 
-function step(script: string, { term, names = [], bytes = 0, avoid = '' }: Arguments): readonly string[] {
+export function step(script: string, { term, names = [], bytes = 0, avoid = '' }: Arguments): readonly string[] {
   // The names go into SQL and configuration files, and a DataPolicy's status supplies some of them.
   const invalid = names.find((name) => !/^[a-z0-9_]+$/.test(name));
   if (invalid !== undefined) throw new Error(`"${invalid}" is not the name of a standby or a slot`);

@@ -1,5 +1,6 @@
 import type { Restarts } from '../../database.ts';
 import { postgresqlStandbys } from '../failover/index.ts';
+import { postgresqlStandbySet } from '../standby-set/index.ts';
 import { keepLog, logRemoved } from './keep-log.ts';
 import { nextStart } from './next-start.ts';
 import { reconnect } from './reconnect.ts';
@@ -9,6 +10,16 @@ import { unreplicated } from './unlogged.ts';
 export const postgresqlRestarts: Restarts = {
   defaultDatabase: 'postgres',
   restart: {
-    postgresql: { settings, nextStart, reconnect, keepLog, logRemoved, unreplicated, standbys: postgresqlStandbys },
+    postgresql: {
+      settings,
+      nextStart,
+      reconnect,
+      keepLog,
+      logRemoved,
+      logForked: /new timeline \d+ forked off current database system timeline/,
+      unreplicated,
+      standbys: postgresqlStandbys,
+      standbySet: postgresqlStandbySet,
+    },
   },
 };

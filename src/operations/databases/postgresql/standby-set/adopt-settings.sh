@@ -1,0 +1,19 @@
+# shellcheck shell=sh disable=SC2154
+# Replication does not carry the configuration files, so a rule that the leader's pg_hba.conf has lost would go on
+# admitting clients here. The standby keeps only the lines that make it one.
+holds 'pg_is_in_recovery()' || fail 'it is not a standby'
+files="json_each_text(pg_read_file('perdure-leader-settings')::json)"
+for path in $(sql -c "select key from $files where key <> 'postgresql.auto.conf'"); do
+  content=$(sql -c "select value from $files where key = '$path'")
+  mkdir -p "$(dirname "$path")"
+  [ -L "$path" ] || printf '%s\n' "$content" | base64 -d | put "$path"
+done
+of_standby='primary_(conninfo|slot_name) |perdure\.|wal_retrieve_retry_interval '
+content=$(sql -c "select value from $files where key = 'postgresql.auto.conf'")
+theirs=$(printf '%s\n' "$content" | base64 -d | LC_ALL=C sed -E "/^($OUR_WAIT|$of_standby|recovery_(target|end))/d")
+own=$(LC_ALL=C grep -aE "^($of_standby)" postgresql.auto.conf)
+printf '%s\n' "$theirs" "$own" | put postgresql.auto.conf
+before=$(sql -c 'select pg_conf_load_time()')
+reload
+soon "pg_conf_load_time() > '$before'" || fail 'a reload has no effect'
+sql -c 'select exists (select from pg_settings where pending_restart)'

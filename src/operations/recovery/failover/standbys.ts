@@ -1,0 +1,127 @@
+// Keeps the standbys that the operator runs for one database in step with its leader.
+import { PERSISTENT_VOLUME_CLAIMS, PODS } from '../../../client/resources.ts';
+import { isStatus } from '../../../schema/status.ts';
+import type { Context } from '../../base/context.ts';
+import { policySpec } from '../../base/data-policy.ts';
+import { isReady } from '../../base/facts/pod-facts.ts';
+import type { Reason } from '../../base/reason.ts';
+import { standbyOf } from '../../base/standby-set.ts';
+import { shortened } from '../../base/text.ts';
+import { deleteClaim, deleteObject } from '../../custody/effects.ts';
+import { recordsLoss } from '../../custody/losses.ts';
+import { ofStandbys, redundantStandby } from '../../custody/permits.ts';
+import { execIn, type PlacedMember } from '../../failover/database.ts';
+import { findLeader } from '../../failover/find-leader.ts';
+import { isCurrentName } from '../../failover/names.ts';
+import { ask, type Reach } from '../../failover/observe.ts';
+import { provideStandbys } from '../../failover/standby-set/provide.ts';
+import { standbys } from '../../failover/standby-set/reasons.ts';
+import { type Leader, readLeader } from '../../failover/standby-set/source.ts';
+import { claimSpecFor } from '../../failover/standby-set/stateful-set.ts';
+import {
+  type ClaimChange,
+  claimChanges,
+  dueForRestart,
+  type Standby,
+  whyNotReady,
+} from '../../failover/standby-set/upkeep.ts';
+import { nameOf } from '../../workload/objects.ts';
+
+const STEP_MS = 15_000;
+
+export interface Kept {
+  /** Null if all standbys run. */
+  readonly why: Reason | null;
+  /** Something was changed, or is about to be. */
+  readonly isBusy: boolean;
+}
+
+interface Adopted {
+  readonly configuration: string;
+  readonly awaitsRestart: boolean;
+}
+
+async function leaderOf(reach: Reach, isLocked: boolean): Promise<Leader | Reason> {
+  const { status = {} } = reach.database.policy;
+  const member = await findLeader(reach);
+  const leftAlone = (cause: string): Reason => standbys.StandbysAwaitLeader({ cause });
+  if ('reason' in member) return leftAlone(member.message);
+  const report = await ask(reach, member).ended;
+  if (report instanceof Error) return leftAlone(`${member.name} cannot be queried: ${shortened(report.message)}`);
+  if (report.role !== 'leader') return leftAlone(`${member.name} does not lead`);
+  const hasOtherData = status.failover !== undefined && status.failover.identity !== report.identity;
+  if (!isLocked && (hasOtherData || recordsLoss(status.history))) return leftAlone(`${member.name} may have lost data`);
+  const leader = await readLeader(reach, member, report);
+  return 'reason' in leader ? standbys.StandbysRefused({ member: member.name, cause: leader }) : leader;
+}
+
+/** Returns whether the claim is now on its way to the leader's size and class. */
+async function change(context: Context, { standby, size, mayReplace }: ClaimChange): Promise<boolean> {
+  const claim = standby.claim!;
+  const { namespace = '' } = claim.metadata;
+  const expansion = { spec: { resources: { requests: { storage: size } } } };
+  const isExpanded =
+    size !== undefined &&
+    (await context.client.patch({ ...PERSISTENT_VOLUME_CLAIMS, namespace }, nameOf(claim), 'merge', expansion).then(
+      () => true,
+      (error: unknown) => (isStatus(error, 'Forbidden') || isStatus(error, 'Invalid') ? false : Promise.reject(error)),
+    ));
+  if (isExpanded || !mayReplace) return isExpanded;
+  await deleteClaim(context, claim, redundantStandby(claim, standby.isFollowing));
+  await deleteObject(context, { ...PODS, namespace }, standby.pod!, ofStandbys(standby.pod!));
+  return true;
+}
+
+export class StandbyKeeper {
+  /** By the UID of a standby's pod, the leader's settings that it was last given. */
+  #adopted = new Map<string, Adopted>();
+
+  async keep(reach: Reach, isLocked: boolean): Promise<Kept> {
+    const { context, database } = reach;
+    const { namespace, policy } = database;
+    const { standbys: replicas, paused } = policySpec(policy);
+    const members = database.members.filter(({ set }) => standbyOf(set) !== undefined);
+    if (paused) return { why: whyNotReady(members, replicas), isBusy: false };
+    const leader = await leaderOf(reach, isLocked);
+    if ('reason' in leader) return { why: leader, isBusy: false };
+    await provideStandbys(context, leader, { replicas, isLocked });
+    const all = await this.#withSettings(reach, leader, members, isLocked);
+    const now = context.clock.now();
+    const due = dueForRestart(all, isLocked, now);
+    for (const pod of due) await deleteObject(context, { ...PODS, namespace }, pod, ofStandbys(pod));
+    const changes = isLocked || due.length > 0 ? [] : claimChanges(all, claimSpecFor(leader.original.claim), now);
+    for (const each of changes) if (await change(context, each)) break;
+    const isBusy = due.length + changes.length > 0 || all.some(({ awaitsRestart }) => awaitsRestart);
+    return { why: whyNotReady(all, replicas), isBusy };
+  }
+
+  async #withSettings(reach: Reach, leader: Leader, members: readonly PlacedMember[], isLocked: boolean) {
+    const { context, transport, database } = reach;
+    const { configuration } = leader.access;
+    const record = database.policy.status?.failover;
+    const adopted = new Map<string, Adopted>();
+    const seen = members.map(async (member): Promise<Standby> => {
+      const { name, pod } = member;
+      const uid = pod?.metadata.uid ?? '';
+      const exec = execIn(context, transport, database, member, STEP_MS);
+      const adopt = async (step: { readonly term: number }): Promise<Adopted> => {
+        await database.driver.copySettings(leader.exec, exec, step);
+        return { configuration, awaitsRestart: await leader.driver.adoptSettings(exec, step) };
+      };
+      const known = this.#adopted.get(uid);
+      const isDue = known?.configuration !== configuration && pod !== null && isReady(pod) && !isLocked;
+      // A standby that fails here has a newer term, or is going down. The next round tries again.
+      const present = isDue && record ? await adopt(record).catch(() => known) : known;
+      if (present !== undefined) adopted.set(uid, present);
+      return {
+        ...member,
+        // A standby refuses to start with lower limits than its leader runs with, so the leader restarts first.
+        awaitsRestart: present?.awaitsRestart === true && !leader.access.awaitsRestart,
+        isFollowing: leader.report.followers.some((each) => isCurrentName(each.name, name, 0)),
+      };
+    });
+    const all = await Promise.all(seen);
+    this.#adopted = adopted;
+    return all;
+  }
+}
