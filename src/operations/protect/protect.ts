@@ -54,6 +54,8 @@ interface Prepared {
   readonly settings: LogSettings;
 }
 
+const CLOSED_BY_FAILOVER: readonly string[] = ['SingleMember', 'MembersCannotMove'] satisfies (keyof typeof gap)[];
+
 /** The live policy gets the field last, so that a run that is undone has changed no setting. */
 const withFailover = (object: KubeObject, options: ProtectOptions, plan: FailoverPlan | undefined): KubeObject =>
   object.kind === 'DataPolicy' && options.failover !== undefined
@@ -69,7 +71,7 @@ async function makePlan(context: Context, options: ProtectOptions): Promise<Prep
   const { wanted: unmarked, unprotected, ...plan } = planProtection({ ...options, ...log, access }, facts);
   const policy = unmarked.find(({ kind }) => kind === 'DataPolicy');
   const armsFailover = await checkFailover(context, options, policy);
-  const stays = ({ reason }: Reason): boolean => armsFailover?.runs === undefined || reason !== 'SingleMember';
+  const stays = ({ reason }: Reason): boolean => armsFailover === undefined || !CLOSED_BY_FAILOVER.includes(reason);
   const isNew = (object: KubeObject): boolean =>
     isSchedule(object) && !facts.schedules.some(({ metadata }) => metadata.name === object.metadata.name);
   const fitted = await Promise.all(

@@ -23,7 +23,7 @@ fi
 
 if [ ! -s "$directory/PG_VERSION" ]; then
   tries=0
-  until version=$(env -u PGPASSWORD psql -XAtw "$source replication=true" -c 'show server_version_num' 2>&1); do
+  until version=$(env -u PGPASSWORD psql -XAtw "$source replication=true" -c 'SHOW server_version_num' 2>&1); do
     [ $((tries += 1)) -lt 60 ] || fail "$(printf '%s' "$version" | tr '\n\t' '  ')"
     sleep 1
   done
