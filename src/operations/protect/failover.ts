@@ -1,9 +1,10 @@
 // `protect --failover`: checks that a database can be armed. apply-failover.ts then waits until the operator has armed it.
 import type { KubeObject } from '../../schema/object.ts';
 import { type Context, OperationError } from '../base/context.ts';
-import type { DataPolicy } from '../base/data-policy.ts';
+import { type DataPolicy, policySpec } from '../base/data-policy.ts';
 import type { Reason } from '../base/reason.ts';
 import { MAX_STANDBYS, standbyOf, standbySetName } from '../base/standby-set.ts';
+import { accepts } from '../custody/risks.ts';
 import type { LeaderReport } from '../databases/standby-driver.ts';
 import { execIn, isReplicated, type PlacedMember, readDatabase } from '../failover/database.ts';
 import { findLeader, whyUnsupported } from '../failover/find-leader.ts';
@@ -14,6 +15,8 @@ import { standbys } from '../failover/standby-set/reasons.ts';
 import { readLeader } from '../failover/standby-set/source.ts';
 import { leaderReportIn, type Survey } from '../failover/survey.ts';
 import { memberTransport } from '../members/index.ts';
+import { DatabaseClient } from '../policy/database-client.ts';
+import { PolicyReader } from '../policy/reader.ts';
 import type { FailoverPlan, ProtectOptions } from './options.ts';
 
 /** With two, the loss of one pauses no commit. */
@@ -79,6 +82,15 @@ async function planFailover(
   return count > 0 ? planStandbys(reach, leader, report, count) : planOwnReplicas(reach, leader, survey);
 }
 
+/** What a standby never has. A failover after a mere partition would lose it, although no server had crashed. */
+async function lossInFailover(context: Context, policy: DataPolicy, leader: string): Promise<string | undefined> {
+  const { client, clock } = context;
+  const reader = new PolicyReader({ client, clock, asUser: true });
+  const target = await reader.at(policy, await reader.sets(policy));
+  const transport = memberTransport(client, clock, undefined, context);
+  return new DatabaseClient({ client, clock, transport }).lossInSwitchover(target, leader);
+}
+
 /**
  * Changes no data. The measurement adds a few empty records to the log.
  * @throws OperationError if the database cannot be armed
@@ -97,6 +109,9 @@ export async function checkFailover(
     throw new OperationError('failover needs a PostgreSQL StatefulSet that no other operator controls');
   const plan = await planFailover(context, policy, options);
   if ('reason' in plan) throw new OperationError(`it cannot fail over: ${plan.message}`);
+  const isNew = !policySpec(policy).failsOver;
+  const loss = isNew && !accepts(options, 'volatile-data') && (await lossInFailover(context, policy, plan.leader));
+  if (loss) throw new OperationError(loss);
   return plan;
 }
 

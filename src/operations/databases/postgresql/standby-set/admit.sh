@@ -14,9 +14,9 @@ if [ -n "$1" ]; then
   echo "$1" >>"$answer"
   sync "$answer"
 fi
-# A new standby needs the WAL that is written between the end of its copy and its start.
+# A new standby needs the WAL that is written between the end of its copy and its start. The plus sign marks it as ours.
 if [ "$(sql -c 'show wal_keep_size')" = 0 ]; then
   quarter=$(($(stat -f -c '%a * %S' "$(sql -c 'show data_directory')/pg_wal/") / 4))
-  sql -c "alter system set wal_keep_size = '$(((quarter < $2 ? quarter : $2) / 1048576))MB'"
+  sql -c "alter system set wal_keep_size = '+$(((quarter < $2 ? quarter : $2) / 1048576))MB'"
 fi
 sql -c 'select pg_reload_conf()' >/dev/null

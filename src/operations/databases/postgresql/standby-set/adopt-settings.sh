@@ -2,15 +2,12 @@
 # Replication does not carry the configuration files, so a rule that the leader's pg_hba.conf has lost would go on
 # admitting clients here. The standby keeps only the lines that make it one.
 holds 'pg_is_in_recovery()' || fail 'it is not a standby'
-files="json_each_text(pg_read_file('perdure-leader-settings')::json)"
-for path in $(sql -c "select key from $files where key <> 'postgresql.auto.conf'"); do
-  content=$(sql -c "select value from $files where key = '$path'")
-  mkdir -p "$(dirname "$path")"
-  [ -L "$path" ] || printf '%s\n' "$content" | base64 -d | put "$path"
+[ -s "$LEADER_SETTINGS" ] || fail "it has no copy of the leader's settings"
+sed '$d' "$LEADER_SETTINGS" | while IFS=: read -r content path; do
+  [ "$path" = postgresql.auto.conf ] || [ -L "$path" ] || printf '%s\n' "$content" | base64 -d | put "$path"
 done
-of_standby='primary_(conninfo|slot_name) |perdure\.|wal_retrieve_retry_interval '
-content=$(sql -c "select value from $files where key = 'postgresql.auto.conf'")
-theirs=$(printf '%s\n' "$content" | base64 -d | LC_ALL=C sed -E "/^($OUR_WAIT|$of_standby|recovery_(target|end))/d")
+of_standby="primary_(conninfo|slot_name) |perdure\\.|wal_retrieve_retry_interval |$OUR_RETENTION"
+theirs=$(sed -n 's/:postgresql\.auto\.conf$//p' "$LEADER_SETTINGS" | base64 -d | LC_ALL=C sed -E "/^($of_standby|recovery_(target|end))/d")
 own=$(LC_ALL=C grep -aE "^($of_standby)" postgresql.auto.conf)
 printf '%s\n' "$theirs" "$own" | put postgresql.auto.conf
 before=$(sql -c 'select pg_conf_load_time()')

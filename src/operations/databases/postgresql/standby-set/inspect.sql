@@ -9,9 +9,7 @@ select json_build_object(
     and auth_method in ('scram-sha-256', 'md5', 'password', 'trust') and address !~ '^(127\.|::1$|localhost$|samehost$)'),
   'rules', pg_read_file(current_setting('hba_file')),
   'usesTls', current_setting('ssl')::bool,
-  'configuration', (select encode(sha256(convert_to(pg_postmaster_start_time() || string_agg(
-      regexp_replace(encode(decode(value, 'base64'), 'escape'), '^(perdure\.|synchronous_standby_names).*\n', '', 'gn'), ''), 'UTF8')), 'hex')
-    from json_each_text((SETTINGS)::json)),
+  'configuration', encode(sha256(convert_to(extract(epoch from pg_postmaster_start_time()) || (SETTINGS), 'UTF8')), 'hex'),
   'awaitsRestart', exists (select from pg_settings where pending_restart),
   'walLevel', current_setting('wal_level'),
   'maxSenders', current_setting('max_wal_senders')::int,
