@@ -138,7 +138,7 @@ export class Database {
   }
 
   /** A staged copy has never served. Once its member has started again with the same data, it may be discarded. */
-  #abandonStaged(member, volume) {
+  abandonStaged(member, volume) {
     Object.assign(volume, { hasServed: true, isAbandoned: false });
     for (const { metadata, spec } of this.world.history.all('core/persistentvolumeclaims').values()) {
       const isStaged = metadata.name.startsWith(`data-${member}-`) && metadata.name.endsWith('-new');
@@ -179,7 +179,7 @@ export class Database {
         isStray: this.isUnguarded,
         beganInCommand: ['change', 'restore'].some((kind) => this.object('core/configmaps', `perdure-${kind}-db`)),
       };
-    this.#abandonStaged(name, volume);
+    this.abandonStaged(name, volume);
     const data = this.isInMemory ? copyOf(volume.data) : volume.data;
     const server = { name, uid, volume, version, role, data, layout, given, accepted: [given], isLinked: false };
     this.servers.set(name, server);

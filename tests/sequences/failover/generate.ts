@@ -1,25 +1,101 @@
-// Draws faults for a database that fails over. A step begins after a pause, or after the operator's next few effects.
+// Draws faults and commands for a database that fails over. A step begins after a pause, or after the next few effects
+// of the operator or a command, and does not wait for the steps before it. One that `isAlone` waits for them all.
 import { SeededRandom } from '../../../src/simulator/time/seeded-random.ts';
+import { COMMANDS } from '../generate.ts';
 
-export const FAILOVER_COMMANDS = ['switchover', 'rebuild', 'move'];
+export const FAILOVER_COMMANDS = [...COMMANDS, 'backup'];
 
 /** None of these is a reason to fail over. */
 export const HARMLESS = ['restart', 'hide-kubelet', 'slow-standby', 'kill-operator', 'pause-operator', 'apply'];
+/** After these, the database may have lost data that no standby can bring back. */
+export const DAMAGES = ['lose-volume', 'come-back-empty', 'roll-disk-back'];
 
-const TROUBLES = [
-  ['power-off', 6],
-  ['cut-off', 8],
-  ['isolate', 3],
-  ['hang', 2],
-  ['lose-volume', 1],
-  ['lose-api', 2],
-  ['delay-step', 3],
-  ['scale', 1],
-  ['toggle', 1],
-  ['delete-policy', 1],
-  ...HARMLESS.map((each) => [each, 2]),
-  ...FAILOVER_COMMANDS.map((each) => [each, 2]),
-];
+export const LOSSES = { 'power-off': 6, 'cut-off': 8, isolate: 3, hang: 2 };
+const ACTIONS = {
+  ...LOSSES,
+  ...Object.fromEntries(DAMAGES.map((each) => [each, 1])),
+  ...Object.fromEntries(HARMLESS.map((each) => [each, 2])),
+  'lose-api': 1,
+  'lose-response': 2,
+  'delay-step': 3,
+  drain: 2,
+  scale: 1,
+  toggle: 1,
+  'delete-policy': 1,
+};
+/** About how many writes a command makes. */
+const WRITES = { switchover: 30, backup: 4, release: 8, rotate: 20, rebuild: 22 };
+
+const LONG_MS = 90_000;
+
+const among = (random, weights) => random.weighted(Object.entries(weights));
+
+const drawMoment = (random, effects = 30) =>
+  random.chance(0.7)
+    ? { afterEffects: random.int(1, random.pick([4, effects])) }
+    : { afterMs: random.pick([0, 2000, 6000, 30_000]) };
+
+const drawAction = (random, action = among(random, ACTIONS)) => ({
+  action,
+  member: random.chance(0.55) ? 0 : random.int(1, 3),
+  forMs: random.pick([1000, 5000, 8000, 20_000, 65_000]),
+  ...drawMoment(random),
+});
+
+const loseLeader = (random) => ({ action: among(random, LOSSES), member: 0, forMs: 30_000, afterMs: 0 });
+
+function drawCommand(random, command = random.pick(FAILOVER_COMMANDS)) {
+  // Only the variants of `recreate` and `rotate` that leave the standbys a way to their leader.
+  const pick = random.int(['recreate', 'rotate'].includes(command) ? 2 : 0, 5);
+  return { command, pick, insists: command === 'use', afterMs: 0 };
+}
+
+function mayKill(random, step) {
+  const writes = random.pick([10, WRITES[step.command] ?? 60]);
+  const kind = among(random, { none: 5, kill: 4, interrupt: 1, 'lose-response': 1 });
+  return kind === 'none' ? step : { ...step, fault: { kind, at: random.int(1, writes) } };
+}
+
+const some = (random, most, draw) => Array.from({ length: random.int(1, most) }, draw);
+
+/** `use` and `release` need a command before them that keeps volumes. */
+const withSubject = (random, step) =>
+  ['use', 'release'].includes(step.command)
+    ? [{ ...drawCommand(random, random.pick(['restore', 'move', 'rebuild'])), isAlone: true }, step]
+    : [step];
+
+const faults = (random) => some(random, 5, () => drawAction(random));
+
+const harmless = (random) => some(random, 4, () => drawAction(random, random.pick(HARMLESS)));
+
+const oneFault = (random) => [{ ...drawAction(random), forMs: LONG_MS, afterEffects: undefined, afterMs: 0 }];
+
+/** Further faults come while a failover is under way. */
+const secondFailure = (random) => [loseLeader(random), ...some(random, 3, () => drawAction(random))];
+
+function troubledSwitchover(random) {
+  const timed = (step) => ({ ...step, afterEffects: random.int(1, random.pick([10, 30])) });
+  const loss = { ...loseLeader(random), forMs: LONG_MS };
+  const troubles = random.chance(0.3) ? [loss] : some(random, 2, () => drawAction(random));
+  return [mayKill(random, drawCommand(random, 'switchover')), ...troubles.map(timed)];
+}
+
+/** The leader is lost, and a command runs during the failover or after it. */
+function commandAfter(random) {
+  const step = drawCommand(random);
+  const timed = random.chance(0.5) ? { ...step, isAlone: true } : mayKill(random, { ...step, ...drawMoment(random) });
+  return withSubject(random, timed).toSpliced(-1, 0, loseLeader(random));
+}
+
+/** A command meets faults, perhaps while no operator watches, and the leader is lost during it or after it. */
+function commandBefore(random) {
+  const step = mayKill(random, drawCommand(random));
+  const trouble = random.chance(0.4) ? drawAction(random, 'kill-operator') : drawAction(random);
+  const loss = { ...loseLeader(random), afterEffects: random.int(1, 80) };
+  return [...withSubject(random, step), trouble, loss];
+}
+
+const PLOTS = [harmless, faults, secondFailure, commandAfter, troubledSwitchover, faults, commandBefore, oneFault];
 
 export function generateFailover(seed) {
   const random = new SeededRandom(seed);
@@ -30,16 +106,7 @@ export function generateFailover(seed) {
     hasReaders: random.chance(0.25),
     setsRoles: random.chance(0.5),
     hasNetworkVolumes: random.chance(0.3),
+    keepsStream: random.chance(0.2),
   };
-  const draw = () => {
-    const kind = seed % 8 === 0 ? random.pick(HARMLESS) : random.weighted(TROUBLES);
-    return {
-      kind,
-      member: random.chance(0.55) ? 0 : random.int(1, 3),
-      forMs: random.pick([1000, 5000, 8000, 20_000, 90_000]),
-      ...(random.chance(0.6) ? { afterEffects: random.int(1, random.pick([4, 30])) } : { afterMs: random.pick([0, 2000, 6000, 45_000]) }),
-      ...(FAILOVER_COMMANDS.includes(kind) && random.chance(0.5) && { killedAt: random.int(1, 30) }),
-    };
-  };
-  return { seed, setup, steps: Array.from({ length: random.int(1, 6) }, draw) };
+  return { seed, setup, steps: PLOTS[seed % PLOTS.length](random) };
 }

@@ -1,254 +1,184 @@
-// Runs the operator's failover through a sequence of faults. model.ts checks each promotion and acknowledgement as it
-// happens, and this file checks how the database ends.
-import { InformerFactory } from '../../../src/client/informer-factory.ts';
-import { PERSISTENT_VOLUME_CLAIMS, PODS, STATEFUL_SETS } from '../../../src/client/resources.ts';
-import { DATA_POLICIES } from '../../../src/operations/base/data-policy.ts';
-import * as perdure from '../../../src/operations/index.ts';
-import { startRecovery } from '../../../src/operations/recovery/controller.ts';
-import { startFailover } from '../../../src/operations/recovery/failover/controller.ts';
-import { statefulSet } from '../chart.ts';
-import { NAMESPACE as namespace } from '../database.ts';
-import { Process } from '../process.ts';
-import { attempt, Scene } from '../scene.ts';
-import { FAILOVER_COMMANDS, HARMLESS } from './generate.ts';
-import { standbys } from './model.ts';
+// Runs a sequence of faults and commands beside the operator. database.ts checks each promotion and acknowledgement as
+// it happens, the main search's rules judge the commands, and this file checks how the database ends.
+import { backUp } from '../commands.ts';
+import { Sequence } from '../run.ts';
+import { Scene } from '../scene.ts';
+import { DAMAGES, HARMLESS, LOSSES } from './generate.ts';
+import { FailoverScene } from './scene.ts';
 
-const here = (resource) => ({ ...resource, namespace });
 const NODES = ['n1', 'n2', 'n3', 'n4', 'n5'].map((name) => ({ name }));
-const LEASE_MS = 15_000;
-const RECOVERY_MS = 15 * 60_000;
-const FAILOVER_MS = 60_000;
+const RECOVERY_MS = 8 * 60_000;
+/** How long one fault may stop the writes. */
+const OUTAGE_MS = 85_000;
+/** How long a step waits for the next of its effects. */
+const IDLE_MS = 12_000;
 
-class FailoverScene extends Scene {
-  outcomes = [];
-  wantsFailover = true;
-  #onEffect = () => {};
-  #lasting = [];
+class Failovers extends Sequence {
+  isCrowded = true;
 
-  get model() {
-    return standbys;
-  }
-
-  get policy() {
-    return this.database.object('perdure.dev/datapolicies', 'db');
-  }
-
-  get canFailOver() {
-    return this.policy?.status?.conditions?.some(({ type, status }) => type === 'CanFailOver' && status === 'True');
-  }
-
-  get journal() {
-    return this.database.object('core/configmaps', 'perdure-change-db');
-  }
-
-  startOperator() {
-    const operator = new Process(this, { command: 'operator' }, () => this.#onEffect());
-    this.operator = operator;
-    void operator.run(({ client, clock }) => {
-      const informers = new InformerFactory(client, clock);
-      const onError = (key, error) => {
-        this.trace?.(`  operator: ${key}: ${error.message}`);
-        if (error instanceof TypeError || error instanceof ReferenceError) this.oracle.fail('crash', error.stack);
-      };
-      const stops = [startFailover, startRecovery].map((start) => start({ client, clock, informers, onError }));
-      operator.stop = () => {
-        for (const stop of stops) stop();
-        informers.stop();
-      };
-      for (const resource of [DATA_POLICIES, STATEFUL_SETS]) void informers.informer(resource).start();
-      return new Promise(() => {});
-    });
-  }
-
-  setFailover(enabled) {
-    this.wantsFailover = enabled;
-    return attempt(this.world.client.patch(here(DATA_POLICIES), 'db', 'merge', { spec: { failover: { enabled } } }));
+  constructor(scene, steps) {
+    super(scene);
+    this.steps = steps;
+    this.isDamaged = steps.some(({ action }) => DAMAGES.includes(action));
   }
 
   async begin() {
+    const { scene, oracle } = this;
     // The operator also writes without a lock, and lives on after another process has taken one over.
-    this.oracle.wrote = () => {};
-    this.containers.afterStep = (text) => {
-      this.trace?.(`  ${text}`);
-      this.#onEffect();
+    const wrote = oracle.wrote.bind(oracle);
+    oracle.wrote = (command, ...rest) => command === 'operator' || wrote(command, ...rest);
+    scene.containers.afterStep = (text) => {
+      scene.trace?.(`  ${text}`);
+      scene.onEffect();
     };
-    await this.install();
-    await this.addPolicy();
-    await this.setFailover(true);
-    this.startOperator();
-    if (!(await this.until(() => this.canFailOver, 60_000))) this.oracle.fail('never-armed', this.#describe());
-    this.identity = this.database.leader.data.id;
+    await scene.install();
+    if (this.steps.some(({ command }) => ['restore', 'overwrite'].includes(command)))
+      await this.act({ action: 'back-up' });
+    await scene.addPolicy();
+    await scene.setFailover(true);
+    scene.startOperator();
+    this.firstLeader = this.database.leader;
+    const isArmed = () => scene.condition?.status === 'True';
+    if (!(await scene.until(isArmed, 60_000))) oracle.fail('never-armed', this.#describe());
   }
 
-  /** Runs `act` at the moment of the nth effect from now, or after a minute without that many. */
-  #afterEffects(count, act) {
+  injector(...args) {
+    const inject = super.injector(...args);
+    return (...write) => {
+      this.scene.onEffect();
+      return inject(...write);
+    };
+  }
+
+  callOf(step) {
+    return step.command === 'backup' ? () => backUp(this.scene) : super.callOf(step);
+  }
+
+  execute(step, ...rest) {
+    this.database.mayGoBack ||= step.command === 'use';
+    return super.execute(step, ...rest);
+  }
+
+  /** Calls `begin` at the moment of the nth effect from now, or once the effects have ceased. */
+  #afterEffects(count, begin) {
+    const { scene } = this;
     return new Promise((resolve) => {
       let left = count;
       const go = () => {
-        timer.cancel();
-        this.#onEffect = () => {};
-        resolve(act());
+        scene.onEffect = () => {};
+        resolve(begin());
       };
-      const timer = this.world.clock.setTimer(60_000, go);
-      this.#onEffect = () => --left === 0 && go();
+      let timer = scene.world.clock.setTimer(IDLE_MS, go);
+      scene.onEffect = () => {
+        timer.cancel();
+        if (--left === 0) go();
+        else timer = scene.world.clock.setTimer(IDLE_MS, go);
+      };
     });
   }
 
-  #lastFor(ms, end) {
-    this.#lasting.push(this.pass(ms).then(end));
-  }
+  #isServing = () => this.scene.world.clock.now() - this.database.lastAcknowledgedAt < 2000;
 
-  #mark(set, value, ms) {
-    set.add(value);
-    this.#lastFor(ms, () => set.delete(value));
-  }
-
-  async #command({ kind, member, killedAt }) {
-    const options = { namespace, name: 'db', timeoutMs: 90_000 };
-    const more = { rebuild: { member: `db-${member || 1}` }, move: { storageClass: 'cheap' } }[kind];
-    const run = (afterWrite) =>
-      new Process(this, { command: kind }, afterWrite).run((context) => perdure[kind]({ ...options, ...more }, context));
-    const { status } = await run((count, process) => {
-      this.#onEffect();
-      if (count === killedAt) process.kill();
-    });
-    this.outcomes.push({ command: kind, status });
-    if (status !== 'completed') this.rerun = run;
-  }
-
-  /** Returns nothing to wait for, so that faults overlap. */
-  #inject(step) {
-    const { kind, member, forMs } = step;
-    const { world, database, containers } = this;
-    const name = `db-${member}`;
-    const node = database.object('core/pods', name)?.spec.nodeName;
-    const server = database.servers.get(name);
-    const machine = world.machines.get(node);
-    this.trace?.(`${world.clock.now()} ${JSON.stringify(step)} on ${node}`);
-    const acts = {
-      'power-off': () => {
-        if (!machine?.on) return;
-        machine.crash();
-        this.#lastFor(forMs, () => machine.boot());
-      },
-      'cut-off': () => {
-        if (machine === undefined) return;
-        this.#mark(database.cutOff, node, forMs);
-        machine.link.cut = 'both';
-        this.#lastFor(forMs, () => machine.link.heal());
-      },
-      isolate: () => this.#mark(database.isolated, node, forMs),
-      'hide-kubelet': () => this.#mark(containers.hidden, node, forMs),
-      hang: () => server && this.#flag(server, 'isHung', forMs),
-      'slow-standby': () => server && this.#flag(server, 'isSlow', forMs),
-      'delay-step': () => Object.assign(containers, { delayMs: forMs + 16_000 }),
-      restart: () => attempt(world.client.delete(here(PODS), name)),
-      apply: () => attempt(this.apply(statefulSet('db', { ...this.values, layout: `v${forMs}` }, this.setup))),
-      scale: () => attempt(world.client.patch(here(STATEFUL_SETS), 'db', 'merge', { spec: { replicas: 2 + (member % 3) } })),
-      toggle: () => this.policy && this.setFailover(!this.wantsFailover),
-      'delete-policy': () => {
-        this.wantsFailover = false;
-        void attempt(world.client.delete(here(DATA_POLICIES), 'db'));
-      },
-      'lose-volume': () => this.#loseVolume(name),
-      'lose-api': () => this.#lastFor(Math.min(forMs, 9000), this.operator.pause()),
-      'kill-operator': () => {
-        const { operator } = this;
-        if (operator.isKilled) return;
-        operator.kill();
-        operator.stop();
-        this.#lastFor(LEASE_MS, () => this.startOperator());
-      },
-      // Another replica takes over, and the paused one wakes without knowing that for a moment.
-      'pause-operator': () => {
-        const { operator } = this;
-        if (operator.isKilled || operator.isPaused) return;
-        const resume = operator.pause();
-        this.#lastFor(LEASE_MS, () => this.startOperator());
-        this.#lastFor(LEASE_MS + forMs, () => this.pass(0).then(resume).then(() => this.pass(3000)).then(operator.stop));
-      },
-    };
-    if (FAILOVER_COMMANDS.includes(kind)) this.#lasting.push(this.#command(step));
-    else acts[kind]();
-  }
-
-  #flag(server, flag, ms) {
-    server[flag] = true;
-    this.#lastFor(ms, () => Object.assign(server, { [flag]: false }));
-  }
-
-  async #loseVolume(name) {
-    const { client } = this.world;
-    this.hasLostVolume = true;
-    await attempt(client.delete(here(PERSISTENT_VOLUME_CLAIMS), `data-${name}`));
-    await attempt(client.patch(here(DATA_POLICIES), 'db', 'merge', { metadata: { annotations: { 'perdure.dev/let-go': name } } }));
-    await attempt(client.delete(here(PODS), name));
-  }
-
-  #isServing = () => this.world.clock.now() - this.database.lastAcknowledgedAt < 2000;
-
-  async step(step, isOnly) {
-    const { kind, member, forMs, afterEffects, afterMs } = step;
-    const inject = () => this.#inject(step);
-    await (afterEffects ? this.#afterEffects(afterEffects, inject) : this.pass(afterMs).then(inject));
-    const isLeaderLost = member === 0 && ['power-off', 'cut-off', 'hang'].includes(kind);
-    const isStandbyLost = member !== 0 && ['power-off', 'hang', 'slow-standby'].includes(kind);
-    if (!isOnly || forMs < FAILOVER_MS || !(isLeaderLost || isStandbyLost)) return;
-    await this.pass(FAILOVER_MS);
-    if (!this.#isServing()) this.oracle.fail('stays-down', this.#describe());
-  }
+  #lock = () => [...this.scene.locks.keys()].find((name) => this.database.object('core/configmaps', name));
 
   #describe() {
-    const { message } = this.policy?.status?.conditions?.find(({ type }) => type === 'CanFailOver') ?? {};
-    return `${message}; ${this.journal?.data.record.match(/"phase":"\w+"/) ?? 'no phase'}`;
+    const { record = '' } = this.database.object('core/configmaps', this.#lock())?.data ?? {};
+    return [this.scene.condition?.message, ...(record.match(/"(operation|phase)":"\w+"/g) ?? [])].join('; ');
   }
 
   #whyUnsettled() {
-    const { database } = this;
+    const { scene, database } = this;
     const { leader } = database;
-    if (!this.#isServing()) return 'no write is acknowledged';
-    if (this.journal || this.isMemberHeld()) return 'a lock or a finalizer stays';
-    const isDetached = [...database.running.values()].some(({ data }) => data?.isDetached);
-    if (isDetached) return 'a standby stays detached';
-    if (!this.wantsFailover) return leader.data.waitsFor.length > 0 ? 'commits still wait' : null;
+    if (!this.#isServing() || leader === undefined) return 'no write is acknowledged';
+    if (this.#lock() || scene.isMemberHeld()) return 'a lock or a finalizer stays';
+    if (leader.data.startsAsStandby) return 'the leader would start as a standby';
+    if ([...database.running.values()].some(({ data }) => data?.isDetached)) return 'a standby stays detached';
+    if (!scene.wantsFailover) return leader.data.waitsFor.length > 0 ? 'commits still wait' : null;
     const hasStandby = database.followersOf(leader).some(({ node }) => node !== leader.node);
-    return hasStandby && !this.canFailOver ? 'it is not armed' : null;
+    return hasStandby && scene.condition?.status !== 'True' ? 'it is not armed' : null;
   }
 
-  async end(steps) {
-    const { database, oracle } = this;
-    while (this.#lasting.length > 0) await Promise.all(this.#lasting.splice(0));
-    await this.pass(20_000);
-    // The journal of a dead command waits for the user, unless it is that of a promotion.
-    for (let tries = 0; tries < 3 && /"operation":"(move|rebuild)"/.test(this.journal?.data.record); tries++) await this.rerun();
-    const isSettled = await this.until(() => this.#whyUnsettled() === null, RECOVERY_MS);
-    if (steps.every(({ kind }) => HARMLESS.includes(kind)) && database.promotions > 0)
+  async #untilFaultsEnd() {
+    const { scene } = this;
+    while (scene.lasting.length > 0) await Promise.all(scene.lasting.splice(0));
+    await scene.until(() => scene.containers.delayed === 0, RECOVERY_MS);
+    scene.containers.delayMs = 0;
+    await scene.pass(5000);
+  }
+
+  /** With nothing else going on, every rule of the main search applies. */
+  async #runAlone(step) {
+    const { scene, database } = this;
+    await this.#untilFaultsEnd();
+    await scene.until(() => this.#whyUnsettled() === null && database.whyNotWhole() === null, 60_000);
+    await super.step(step);
+    this.isCrowded = true;
+  }
+
+  async #runBeside(step) {
+    const { status } = await this.command(step);
+    this.outcomes.push({ command: step.command, status });
+  }
+
+  /** Whether the last step is the only fault, and one that must not stop the writes for long. */
+  #isCovered({ action, member, forMs }) {
+    const { scene, database, steps } = this;
+    if (action === undefined || forMs < OUTAGE_MS) return false;
+    // From its choice until the database is armed again, a successor cannot be replaced.
+    const isOldLeader = member === 0 && database.servers.get('db-0') === this.firstLeader;
+    if (steps.length === 2) return steps[0].command === 'switchover' && isOldLeader && action in LOSSES;
+    const hasOneWitness = scene.policy.status.failover.standbys.length < 2;
+    return steps.length === 1 && !(member === 0 && action === 'isolate' && hasOneWitness);
+  }
+
+  async step(step) {
+    const { scene, database, oracle } = this;
+    const { command, isAlone, afterEffects, afterMs } = step;
+    if (isAlone) return this.#runAlone(step);
+    let isCovered = false;
+    const begin = () => {
+      isCovered = step === this.steps.at(-1) && this.#isCovered(step);
+      if (command) scene.lasting.push(this.#runBeside(step));
+      else scene.begin(step);
+    };
+    await (afterEffects ? this.#afterEffects(afterEffects, begin) : scene.pass(afterMs).then(begin));
+    if (!isCovered) return;
+    await scene.pass(OUTAGE_MS);
+    if (!this.#isServing()) oracle.fail('stays-down', this.#describe());
+    else if (database.historyOf(database.leader.data).isStray) oracle.fail('lost-commit', 'the leader has lost its data');
+  }
+
+  settle() {
+    if (this.isDamaged) this.oracle.expect('accident');
+    return super.settle();
+  }
+
+  async end() {
+    const { scene, database, oracle, steps } = this;
+    await this.#untilFaultsEnd();
+    // The operator has to finish a promotion alone. Any other command waits for its user.
+    if (this.unfinished.some(({ step }) => step.command !== 'switchover')) await this.recover();
+    const isSettled = oracle.violation || (await scene.until(() => this.#whyUnsettled() === null, RECOVERY_MS));
+    if (steps.every(({ action }) => HARMLESS.includes(action)) && database.promotions > 0)
       oracle.fail('needless-failover', 'the leader was replaced');
-    if (!isSettled) {
-      // A user who deletes a volume in the middle of another failure has to choose what to give up.
-      if (!this.hasLostVolume || steps.length === 1) oracle.fail('dead-end', `${this.#whyUnsettled()}: ${this.#describe()}`);
-      return;
-    }
-    const { id, rows } = database.leader.data;
-    const served = new Set(rows);
-    const lost = database.acknowledged.get(id).filter((write) => !served.has(write));
-    if (lost.length > 0) oracle.fail('lost-commit', `the leader lacks ${lost.length} commits`);
-    if (id !== this.identity && steps.length === 1) oracle.fail('empty-leader', 'it serves an empty database');
-    if (id === this.identity && !this.hasLostVolume && this.policy?.status?.history?.some((each) => each.lost))
+    if (!isSettled) return oracle.fail('dead-end', `${this.#whyUnsettled()}: ${this.#describe()}`);
+    await this.settle();
+    if (!this.isDamaged && !database.mayGoBack && scene.policy?.status?.history?.some(({ lost }) => lost))
       oracle.fail('false-loss', 'the DataPolicy reports a loss');
   }
 }
 
 export async function runFailover({ seed, setup, steps }, trace = undefined) {
-  const scene = await Scene.start(seed, setup, trace, { nodes: NODES }, new FailoverScene());
+  const timed = trace && ((line) => trace(`${((scene?.world?.clock.monotonic() ?? 0) / 1000).toFixed(1)} ${line}`));
+  const scene = new FailoverScene();
+  await Scene.start(seed, setup, timed, { nodes: NODES }, scene);
+  const sequence = new Failovers(scene, steps);
+  const { oracle, database } = scene;
   const play = async () => {
-    await scene.begin();
-    for (const step of steps) if (!scene.oracle.violation) await scene.step(step, steps.length === 1);
-    if (!scene.oracle.violation) await scene.end(steps);
-    return { outcomes: scene.outcomes, violation: scene.oracle.violation, promotions: scene.database.promotions };
+    await sequence.begin();
+    for (const step of steps) if (!oracle.violation) await sequence.step(step);
+    if (!oracle.violation) await sequence.end();
+    return { outcomes: sequence.outcomes, violation: oracle.violation, promotions: database.promotions };
   };
-  return scene.world.clock.settle(play()).finally(() => {
-    scene.operator?.stop();
-    scene.stop();
-  });
+  return scene.world.clock.settle(play()).finally(() => scene.stop());
 }

@@ -1,0 +1,245 @@
+// PostgreSQL with synchronous standbys. The pod db-0 starts as the leader, and the others clone it and follow its DNS
+// name, which goes on resolving to a former pod for a while. Every server that leads as db-0 takes writes from a client
+// beside it, even if it has been deposed. With `setsRoles`, the entrypoint makes each pod's data fit its role.
+// A `history` is one line of commits. A restore begins another, although it keeps the database's identity.
+import { Database, isMember, versionOf } from '../database.ts';
+
+export const TICK_MS = 400;
+const DNS_MS = 10_000;
+const CLIENTS = 3;
+const FIRST_ROWS = 30;
+const ROLLED_BACK = 20;
+
+const isPrefix = (rows, of) => rows.length <= of.length && rows.at(-1) === of[rows.length - 1];
+const catchUp = ({ data }, source) => data.rows.push(...source.data.rows.slice(data.rows.length));
+
+/** A stray history began when a fault took the leader's data. */
+class History {
+  acknowledged = [];
+
+  constructor(timeline, isStray) {
+    Object.assign(this, { timeline, isStray });
+  }
+
+  lackedBy({ rows }) {
+    const present = new Set(rows);
+    return this.acknowledged.filter((write) => !present.has(write)).length;
+  }
+}
+
+class Server {
+  pending = [];
+
+  get role() {
+    return this.data && !this.data.isStandby ? 'leader' : 'follower';
+  }
+
+  get isLinked() {
+    return this.source !== undefined;
+  }
+}
+
+export class Standbys extends Database {
+  /** By the UID of the pod, because a deposed leader may run beside its successor. */
+  running = new Map();
+  /** The nodes that reach no other, and those whose pods reach no other pod. */
+  cutOff = new Set();
+  isolated = new Set();
+  promotions = 0;
+  lastAcknowledgedAt = 0;
+  /** The user has asked for kept volumes, which may have older data. */
+  mayGoBack = false;
+  #histories = [];
+  /** The history of the latest commit. */
+  #inService;
+  #lastWrite = 0;
+  #formerLeader;
+
+  attach(world, oracle) {
+    Object.assign(this, { world, oracle, random: world.random.fork('standbys') });
+    world.journal.on(({ kind, container, exitCode }) => {
+      if (!container || !isMember(container.pod) || container.init) return;
+      if (kind === 'started') this.#started(container);
+      else this.#exited(container, exitCode);
+    });
+    const tick = () => {
+      for (const server of this.running.values()) if (!server.isHung) this.#tick(server);
+      world.clock.setTimer(TICK_MS, tick);
+    };
+    tick();
+  }
+
+  historyOf = (data) => this.#histories[data.history];
+
+  #beginHistory(data, isStray) {
+    data.history = this.#histories.push(new History(data.timeline, isStray)) - 1;
+  }
+
+  #isDeposed = (data) => data.timeline < this.historyOf(data).timeline;
+
+  #startLeader(data) {
+    const history = this.historyOf(data);
+    const lacking = history.lackedBy(data);
+    if (this.#isDeposed(data) || lacking > 0) {
+      if (!this.mayGoBack) this.oracle.fail(lacking > 0 ? 'lost-commit' : 'deposed-serves', 'db-0 has an older volume');
+      this.#beginHistory(data, false);
+    }
+    Object.assign(data, { wasLeader: !data.isStandby, isClean: false });
+  }
+
+  #started({ pod: name, podUid: uid }) {
+    const pod = this.podOf(name, uid);
+    const volume = this.volumeOf(pod, 'data');
+    const version = versionOf(pod.spec.containers[0].image);
+    const [format] = version.split('.');
+    const given = this.secret();
+    const isFirst = name === 'db-0';
+    const now = this.world.clock.now();
+    const isNew = isFirst && volume.data === null;
+    if (isNew) volume.data = { id: this.newId(), files: this.newId(), format, rows: [], password: given, createdAt: now };
+    const isBroken = volume.data !== null && volume.data.format !== format;
+    const data = isBroken ? null : volume.data;
+    if ([...this.running.values()].some((each) => each.volume === volume))
+      this.oracle.fail('two-servers', `${name} started on a volume that another server has open`);
+    this.abandonStaged(name, volume);
+    const place = { name, uid, volume, node: pod.spec.nodeName };
+    const server = Object.assign(new Server(), place, { data, version, format, given, isBroken });
+    this.running.set(uid, server);
+    this.servers.set(name, server);
+    this.notify();
+    if (data === null) return;
+    Object.assign(data, { timeline: 1, term: 0, waitsFor: [], name: null, ...data });
+    if (data.history === undefined) this.#beginHistory(data, isNew && this.#histories.length > 0);
+    if (this.setup.setsRoles) data.isStandby = !isFirst;
+    if (!isFirst && data.wasLeader && !data.isClean && this.#isDeposed(data) && !this.mayGoBack)
+      this.oracle.fail('deposed-serves', `${name} serves a deposed volume that may have other writes`);
+    if (!isFirst) return;
+    this.#startLeader(data);
+    this.#formerLeader = { server: this.lastLeader, until: now + DNS_MS };
+    this.lastLeader = server;
+  }
+
+  #exited({ pod: name, podUid: uid }, exitCode) {
+    const server = this.running.get(uid);
+    if (server !== undefined) this.stop(server, exitCode === 0 && !server.isHung);
+    if (this.servers.get(name)?.uid === uid) this.servers.delete(name);
+  }
+
+  /** A leader that stops cleanly ends its log with a checkpoint, and sends that to its connected standbys. */
+  stop(server, isClean) {
+    const { data } = server;
+    if (isClean && server.role === 'leader') {
+      data.offset = data.rows.push(-++this.#lastWrite);
+      const followers = this.followersOf(server);
+      for (const each of followers) catchUp(each, server);
+      data.isClean = followers.length > 0;
+    }
+    if (data?.startsAsStandby) Object.assign(data, { isStandby: true, startsAsStandby: false });
+    this.running.delete(server.uid);
+  }
+
+  /** Call it once the server has crashed. */
+  damage({ volume }, isEmptied) {
+    const { data } = volume;
+    if (isEmptied || data === null) volume.data = null;
+    else {
+      data.rows.splice(-ROLLED_BACK);
+      if (!data.isStandby) this.#beginHistory(data, true);
+    }
+    this.oracle.excuse();
+  }
+
+  reaches(one, other) {
+    const isApart = [one, other].some(({ node }) => this.cutOff.has(node) || this.isolated.has(node));
+    const areUp = [one, other].every((each) => this.running.get(each.uid) === each && !each.isHung);
+    return areUp && (one.node === other.node || !isApart);
+  }
+
+  followersOf = (leader) =>
+    [...this.running.values()].filter((each) => each.source === leader && this.reaches(each, leader));
+
+  addressOf = ({ name, uid }) => this.podOf(name, uid).status.podIP;
+
+  /** The server to which the leader's DNS name leads. */
+  get resolved() {
+    const { server, until } = this.#formerLeader ?? {};
+    return server && this.world.clock.now() < until ? server : this.lastLeader;
+  }
+
+  #connect(standby) {
+    const { resolved: source } = this;
+    if (standby.source && !this.reaches(standby, standby.source)) standby.source = undefined;
+    if (standby.source || standby.isBroken || source?.role !== 'leader' || !this.reaches(standby, source)) return;
+    if (standby.format !== source.format) return;
+    if (standby.data === null) {
+      const copy = { ...structuredClone(source.data), files: this.newId() };
+      standby.data = { ...copy, isStandby: true, wasLeader: false, startsAsStandby: false };
+      standby.volume.data = standby.data;
+      this.notify();
+    }
+    const { data } = standby;
+    const { id, timeline, rows, history } = source.data;
+    if (data.isDetached || data.id !== id || data.timeline > timeline || !isPrefix(data.rows, rows)) return;
+    standby.source = source;
+    Object.assign(data, { timeline, history, wasLeader: false });
+  }
+
+  #acknowledge(leader) {
+    const { data, pending, volume } = leader;
+    const history = this.historyOf(data);
+    const named = this.followersOf(leader).filter((each) => data.waitsFor.includes(each.data.name));
+    const durable = data.waitsFor.length === 0 ? Infinity : Math.max(0, ...named.map((each) => each.data.rows.length));
+    while (pending[0]?.position <= durable) {
+      const { write } = pending.shift();
+      if (this.#isDeposed(data)) this.oracle.fail('two-leaders', `a deposed leader acknowledged write ${write}`);
+      history.acknowledged.push(write);
+      this.oracle.acknowledged(write, { isDoomed: volume.isDoomed, isStray: history.isStray });
+      if (leader !== this.leader) continue;
+      this.#inService = history;
+      if (!this.cutOff.has(leader.node)) this.lastAcknowledgedAt = this.world.clock.now();
+    }
+  }
+
+  #tick(server) {
+    const { name, role, isSlow, pending } = server;
+    if (role === 'follower' && name !== 'db-0') {
+      this.#connect(server);
+      if (server.source && !isSlow && this.random.chance(0.7)) catchUp(server, server.source);
+    } else if (role === 'leader' && name === 'db-0') {
+      this.#acknowledge(server);
+      const { rows } = server.data;
+      if (pending.length < CLIENTS) pending.push({ write: ++this.#lastWrite, position: rows.push(this.#lastWrite) });
+    }
+    if (server.data) server.data.offset = server.data.rows.length;
+  }
+
+  promote(server) {
+    const { data, name } = server;
+    const history = this.historyOf(data);
+    const lost = history.lackedBy(data);
+    if (lost > 0) this.oracle.fail('lost-commit', `${name} was promoted without ${lost} commits`);
+    if (history !== this.#inService && !this.#inService.isStray && name !== 'db-0')
+      this.oracle.fail('lost-commit', `${name} was promoted with data that had been replaced`);
+    history.timeline = Math.max(data.timeline, history.timeline) + 1;
+    Object.assign(data, { timeline: history.timeline, isStandby: false, isDetached: false });
+    server.source = undefined;
+    if (name === 'db-0') return;
+    Object.assign(data, { name: null, waitsFor: [] });
+    this.promotions++;
+  }
+
+  /** The clients write by the clock. */
+  write() {}
+
+  fill() {
+    for (let count = 0; count < FIRST_ROWS; count++) this.leader.data.rows.push(++this.#lastWrite);
+  }
+
+  sync() {
+    for (const { data, source } of this.running.values()) if (source) data.password = source.data.password;
+  }
+
+  report(server) {
+    return { ...super.report(server), term: server.data.timeline };
+  }
+}
