@@ -95,7 +95,11 @@ function chosen() {
 
 for (const sequence of chosen()) {
   const lines = [];
-  const { outcomes, violation, promotions = 0 } = await run(sequence, options.replay ? trace : trace && ((line) => lines.push(line)));
+  const {
+    outcomes,
+    violation,
+    promotions = 0,
+  } = await run(sequence, options.replay ? trace : trace && ((line) => lines.push(line)));
   count(outcomes);
   promoted += promotions;
   // Virtual time never yields to the event loop, and weak references keep their targets until it does.

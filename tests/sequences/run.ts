@@ -350,7 +350,9 @@ export async function shrink(sequence, rule, run = runSequence) {
     ...steps.map((_, at) => ({ steps: steps.toSpliced(at, 1) })).reverse(),
     ...steps.flatMap(({ fault, ...step }, at) => (fault ? { steps: steps.with(at, step) } : [])),
     ...Object.keys(setup).flatMap((key) =>
-      setup[key] === true && !['hasLog', 'migrates', 'failsOver'].includes(key) ? { setup: { ...setup, [key]: false } } : [],
+      setup[key] === true && !['hasLog', 'migrates', 'failsOver'].includes(key)
+        ? { setup: { ...setup, [key]: false } }
+        : [],
     ),
   ];
   for (const change of simpler) {

@@ -10,7 +10,7 @@ import type { Run } from './change.ts';
 import { podNamed, release } from './gate/hold.ts';
 import { endDisruption } from './gate/restart.ts';
 import { look } from './gate/view.ts';
-import { settlePromotion } from './promotion/finish.ts';
+import { settlePromotion } from './promotion/settle.ts';
 import { settleSet } from './set/replace.ts';
 import { settleCutOver } from './settle-cut-over.ts';
 import { settleManagers } from './upgrade/rolling.ts';

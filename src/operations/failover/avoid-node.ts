@@ -30,7 +30,7 @@ export async function avoidNodeOf(context: Context, database: Database, leader: 
     affinity: { podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: terms } },
     restartPolicy: 'Never',
     automountServiceAccountToken: false,
-    containers: [{ name: 'wait', image, command: ['true'], securityContext, resources }],
+    containers: [{ name: 'wait', image, command: ['sleep', '30'], securityContext, resources }],
   };
   const metadata = { name: nameFor(leader.name), ownerReferences: [owner] };
   await context.client

@@ -14,6 +14,8 @@ import type { SeenMember, SeenPod, Silence, Survey } from './survey.ts';
 
 /** It includes the 2 s for which a standby tries the leader. */
 const REPORT_MS = 8000;
+/** As long as a standby's attempt to reach the leader takes. */
+const SHELL_MS = 2000;
 /** How much longer the other standbys get, once the recorded ones have missed the leader. */
 const GRACE_MS = 500;
 
@@ -81,6 +83,9 @@ function seenPod(member: PlacedMember, now: number): SeenPod | null {
   };
 }
 
+const hasReport = (answer: Answer | undefined): answer is ServerReport =>
+  answer !== undefined && !(answer instanceof Error);
+
 const isUnanswered = (answer: unknown): boolean =>
   answer === undefined ||
   answer instanceof MemberTimeout ||
@@ -93,13 +98,12 @@ function silenceOf(answer: Error | undefined, shell: string | Error | undefined)
 }
 
 function seen(context: Context, member: PlacedMember, answer: Answer | undefined, shell?: string | Error): SeenMember {
-  const hasReport = answer !== undefined && !(answer instanceof Error);
   return {
     name: member.name,
     pod: seenPod(member, context.clock.now()),
     claimUid: member.claim?.metadata.uid,
-    report: hasReport ? answer : undefined,
-    silence: hasReport ? undefined : silenceOf(answer, shell),
+    report: hasReport(answer) ? answer : undefined,
+    silence: hasReport(answer) ? undefined : silenceOf(answer, shell),
     obstacle: null,
   };
 }
@@ -117,8 +121,8 @@ interface SurveyOptions {
 export async function surveyOf(reach: Reach, leader: PlacedMember, options: SurveyOptions): Promise<Survey> {
   const { context, transport, database } = reach;
   const { port, operation, isPatient, query = ask(reach, leader) } = options;
-  const hasAnswered = query.answer !== undefined && !(query.answer instanceof Error);
-  const shell = hasAnswered ? undefined : started(execIn(context, transport, database, leader, REPORT_MS)(['true']));
+  const tryShell = () => started(execIn(context, transport, database, leader, REPORT_MS)(['true']));
+  const early = hasReport(query.answer) ? undefined : tryShell();
   // A leader without an address is tried at one that refuses at once.
   const address = leader.pod?.status.podIP;
   const target = address === undefined || port === undefined ? { address: '127.0.0.1', port: 1 } : { address, port };
@@ -134,7 +138,13 @@ export async function surveyOf(reach: Reach, leader: PlacedMember, options: Surv
   if (isMissed && port !== undefined && !isPatient) await answerWithin(context, ofStandbys, GRACE_MS);
   else await Promise.all([ofStandbys, query.ended]);
   const answers = queries.map(({ answer }) => answer);
-  const ofLeader = seen(context, leader, query.answer, shell?.answer);
+  // A connection that is kept for queries can outlast a partition. No step would then reach the leader.
+  const isInDoubt =
+    hasReport(query.answer) && recorded.length > 0 && witnesses.every(({ leader }) => leader === 'silent');
+  const shell = early ?? (isInDoubt ? tryShell() : undefined);
+  const isCutOff =
+    isInDoubt && isUnanswered(await answerWithin(context, shell!.ended, isMissed ? SHELL_MS : REPORT_MS));
+  const ofLeader = seen(context, leader, isCutOff ? undefined : query.answer, shell?.answer);
   const directory = ofLeader.report?.directory;
   const standbys = others.map(async (member, index) => {
     const standby = seen(context, member, answers[index]);

@@ -38,7 +38,8 @@ export type Outcome = 'started' | 'finished' | 'undone' | 'untouched';
 
 async function endChange(context: Context, key: WatchedJournal, journal: FoundJournal<ChangeState>): Promise<Outcome> {
   const { disruption, replacement, recreation } = journal.state;
-  const isSwapping = replacement !== undefined && replacement.kind !== 'password';
+  // failover/promotions.ts ends a promotion.
+  const isSwapping = replacement !== undefined && !['password', 'promotion'].includes(replacement.kind);
   if (disruption === undefined && recreation === undefined && !isSwapping) return 'untouched';
   const options = { namespace: key.namespace, name: key.workload, timeoutMs: TIMEOUT_MS };
   await takeOver(context, options, journal, { keepsJournal: true }).catch((error: Error) => {

@@ -45,6 +45,8 @@ export class Standbys extends Database {
   /** The nodes that reach no other, and those whose pods reach no other pod. */
   cutOff = new Set();
   isolated = new Set();
+  /** The records in the log that are the checkpoint of a shutdown. */
+  shutdowns = new Set();
   promotions = 0;
   lastAcknowledgedAt = 0;
   /** The user has asked for kept volumes, which may have older data. */
@@ -96,7 +98,8 @@ export class Standbys extends Database {
     const isFirst = name === 'db-0';
     const now = this.world.clock.now();
     const isNew = isFirst && volume.data === null;
-    if (isNew) volume.data = { id: this.newId(), files: this.newId(), format, rows: [], password: given, createdAt: now };
+    if (isNew)
+      volume.data = { id: this.newId(), files: this.newId(), format, rows: [], password: given, createdAt: now };
     const isBroken = volume.data !== null && volume.data.format !== format;
     const data = isBroken ? null : volume.data;
     if ([...this.running.values()].some((each) => each.volume === volume))
@@ -129,7 +132,8 @@ export class Standbys extends Database {
   stop(server, isClean) {
     const { data } = server;
     if (isClean && server.role === 'leader') {
-      data.offset = data.rows.push(-++this.#lastWrite);
+      data.offset = data.rows.push(++this.#lastWrite);
+      this.shutdowns.add(this.#lastWrite);
       const followers = this.followersOf(server);
       for (const each of followers) catchUp(each, server);
       data.isClean = followers.length > 0;
@@ -224,7 +228,7 @@ export class Standbys extends Database {
     Object.assign(data, { timeline: history.timeline, isStandby: false, isDetached: false });
     server.source = undefined;
     if (name === 'db-0') return;
-    Object.assign(data, { name: null, waitsFor: [] });
+    Object.assign(data, { name: null, waitsFor: [], settings: null });
     this.promotions++;
   }
 

@@ -18,11 +18,23 @@ const STEPS = {
       const link = { isAttached: !isDetached, isStreaming, silentMs: isStreaming ? 0 : null, leader: met };
       return { ...common, ...link, role: 'follower', name, ownName: 'own', settings, slot: null, freeBytes: 2 ** 30 };
     }
-    const followers = database.followersOf(server).map(({ data }) => ({ name: data.name ?? 'own', position: data.rows.length }));
+    const followers = database
+      .followersOf(server)
+      .map(({ data }) => ({ name: data.name ?? 'own', position: data.rows.length }));
     const isNew = database.world.clock.now() - createdAt < 600_000;
     const quiet = { isWritingLog: false, retainsLog: false, unloadedFile: null, ownWait: [], port: 5432 };
     const hasWaitingCommits = waitsFor.length > 0 && server.pending.length > 0;
-    return { ...common, ...quiet, role: 'leader', settings: 'same', timeline, waitsFor, followers, isNew, hasWaitingCommits };
+    return {
+      ...common,
+      ...quiet,
+      role: 'leader',
+      settings: 'same',
+      timeline,
+      waitsFor,
+      followers,
+      isNew,
+      hasWaitingCommits,
+    };
   },
   waitFor(_, { data }, { names }) {
     if (data.isStandby) throw new Error('it is a standby');
@@ -39,7 +51,7 @@ const STEPS = {
     const { resolved } = database;
     if (!server.data.isStandby) throw new Error('it is not a standby');
     if (avoid && database.addressOf(resolved) === avoid) throw new Error('it still resolves');
-    Object.assign(server.data, { name, isDetached: false, waitsFor: [] });
+    Object.assign(server.data, { name, isDetached: false, waitsFor: [], ...(name === null && { settings: null }) });
   },
   detach(_, server, { name }) {
     if (server.data.name !== name || !server.data.isStandby) throw new Error(`it is not the standby ${name}`);
@@ -50,6 +62,7 @@ const STEPS = {
   copySettings: (_, { data }) => void Object.assign(data, { settings: 'same' }),
   promote(database, server) {
     if (server.data.isStandby && !server.data.isDetached) throw new Error('it is not detached');
+    if (server.data.isStandby && !server.data.settings) throw new Error('it has no copy of the settings');
     if (server.data.isStandby) database.promote(server);
   },
   demote: (_, { data }) => void Object.assign(data, { startsAsStandby: true }),
@@ -59,7 +72,7 @@ const STEPS = {
   },
   flush() {},
   stop: (database, server) => database.stop(server, true),
-  hasSeenShutdown: (_, { data }, { since }) => data.rows.at(-1) < 0 && data.rows.length > since,
+  hasSeenShutdown: ({ shutdowns }, { data }, { since }) => shutdowns.has(data.rows.at(-1)) && data.rows.length > since,
 };
 
 class StandbyContainers extends Containers {

@@ -83,7 +83,9 @@ class Failovers extends Sequence {
 
   #describe() {
     const { record = '' } = this.database.object('core/configmaps', this.#lock())?.data ?? {};
-    return [this.scene.condition?.message, ...(record.match(/"(operation|phase)":"\w+"/g) ?? [])].join('; ');
+    return [this.scene.condition?.message, ...(record.match(/"(operation|phase)":"\w+"/g) ?? []).slice(0, 2)].join(
+      '; ',
+    );
   }
 
   #whyUnsettled() {
@@ -125,7 +127,7 @@ class Failovers extends Sequence {
     const { scene, database, steps } = this;
     if (action === undefined || forMs < OUTAGE_MS) return false;
     // From its choice until the database is armed again, a successor cannot be replaced.
-    const isOldLeader = member === 0 && database.servers.get('db-0') === this.firstLeader;
+    const isOldLeader = member === 0 && database.running.has(this.firstLeader.uid);
     if (steps.length === 2) return steps[0].command === 'switchover' && isOldLeader && action in LOSSES;
     const hasOneWitness = scene.policy.status.failover.standbys.length < 2;
     return steps.length === 1 && !(member === 0 && action === 'isolate' && hasOneWitness);
@@ -145,7 +147,8 @@ class Failovers extends Sequence {
     if (!isCovered) return;
     await scene.pass(OUTAGE_MS);
     if (!this.#isServing()) oracle.fail('stays-down', this.#describe());
-    else if (database.historyOf(database.leader.data).isStray) oracle.fail('lost-commit', 'the leader has lost its data');
+    else if (database.historyOf(database.leader.data).isStray)
+      oracle.fail('lost-commit', 'the leader has lost its data');
   }
 
   settle() {

@@ -8,6 +8,7 @@ import { whyNoRecordsFit } from '../../custody/quota.ts';
 import { avoidNodeOf } from '../../failover/avoid-node.ts';
 import { memberNamed, type PlacedMember, type Replicated } from '../../failover/database.ts';
 import { candidatesIn, chooseSuccessor, type Detached } from '../../failover/fitness.ts';
+import { answerWithin } from '../../failover/observe.ts';
 import { swapRecord } from '../../failover/record.ts';
 import { leaderReportIn, type Survey, standbyReportOf } from '../../failover/survey.ts';
 import { byNextPod } from '../../policy/next-pod.ts';
@@ -17,12 +18,14 @@ import type { Run } from '../change.ts';
 import { noteDetails } from '../change-record.ts';
 import { podRejection } from '../gate/next-pod.ts';
 import { finish } from './finish.ts';
-import { execOn } from './members.ts';
+import { execOn, whileAnswering } from './members.ts';
 import { beginStop, held } from './pods.ts';
-import type { ChosenPromotion, Promotion } from './record.ts';
+import { type ChosenPromotion, type Promotion, termOfUndo } from './record.ts';
 import { planSwap } from './volumes.ts';
 
-const DETACH_MS = 15_000;
+const STEP_MS = 15_000;
+/** The fence does not need the leader to stop. After this long, a shorter pause is worth more than its volume. */
+const STOP_MS = 20_000;
 
 export interface Order {
   readonly database: Replicated;
@@ -65,18 +68,20 @@ export async function whyNoNewLeader(
 /** Stops a working leader so that its standbys get all of its log, and its files can serve as a standby's. */
 async function stopLeader(run: Run, { database, survey }: Order, promotion: Promotion, likely: string): Promise<void> {
   const { driver } = database;
-  const leader = execOn(run, database, promotion.leader);
-  const standby = execOn(run, database, likely);
+  const leader = execOn(run, database, promotion.leader, STEP_MS);
+  const standby = execOn(run, database, likely, STEP_MS);
   await driver.demote(leader, standby, promotion);
   await beginStop(run, promotion.leader);
   // The command ends with the container. Whether the shutdown was clean is read from the standbys afterwards.
-  await driver.stop(leader, survey.leader.report!.directory).catch(() => run.context.signal.throwIfAborted());
+  const stopping = driver.stop(leader, survey.leader.report!.directory).catch(() => {});
+  await answerWithin(run.context, stopping, STOP_MS);
+  run.context.signal.throwIfAborted();
 }
 
 async function detachAll(run: Run, { database, isForced }: Order, promotion: Promotion): Promise<readonly Detached[]> {
   const results = await Promise.all(
     promotion.standbys.map(({ member, name }) =>
-      database.driver.detach(execOn(run, database, member, DETACH_MS), { term: promotion.term, name }).then(
+      database.driver.detach(execOn(run, database, member, STEP_MS), { term: promotion.term, name }).then(
         (position) => ({ member, position }),
         (error: Error) => new OperationError(`${member} could not be detached: ${shortened(error.message)}`),
       ),
@@ -112,8 +117,9 @@ async function choose(run: Run, order: Order, promotion: Promotion, detached: re
   const { member, position } = chosen;
   const old = leaderReportIn(survey);
   const since = { term: promotion.term, since: old?.position ?? 0 };
-  const isReusable =
-    isPlanned && !old?.retainsLog && (await database.driver.hasSeenShutdown(execOn(run, database, member), since));
+  const hasSeenShutdown = (): Promise<boolean> =>
+    whileAnswering(run, database, member, database.driver.hasSeenShutdown(execOn(run, database, member), since));
+  const isReusable = isPlanned && !old?.retainsLog && (await hasSeenShutdown());
   const leader = memberNamed(database, promotion.leader)!;
   const { swap, nextClaim } = await planSwap(run, leader, memberNamed(database, member)!, promotion.reason);
   const successor = {
@@ -133,29 +139,35 @@ export async function promote(run: Run, order: Order): Promise<string> {
   const { policy, driver } = database;
   const leader = memberNamed(database, record.leader)!;
   const [likely] = candidatesFor(order);
-  if (isPlanned) await Promise.all([leader.name, likely!].map((name) => driver.flush(execOn(run, database, name))));
+  const flush = (name: string) => whileAnswering(run, database, name, driver.flush(execOn(run, database, name)));
+  // It only shortens the pause. A member that fails here fails in a later step too, which the journal covers.
+  if (isPlanned) await Promise.allSettled([leader.name, likely!].map(flush));
+  context.signal.throwIfAborted();
+  const earlier = journal.state.replacement?.kind === 'promotion' ? journal.state.replacement : undefined;
   const promotion: Promotion = {
     kind: 'promotion',
     phase: 'preparing',
     term: record.term + 1,
     leader: leader.name,
     leaderUid: leader.pod?.metadata.uid ?? '',
-    leaderAddress: leader.pod?.status.podIP,
+    leaderAddress: leader.pod?.status.podIP ?? earlier?.leaderAddress,
     identity: record.identity,
     reason,
-    isPlanned,
+    mayBeDemoted: isPlanned || earlier?.mayBeDemoted === true,
     standbys: standbysIn(order),
     policy: { name: nameOf(policy), uid: policy.metadata.uid ?? '', spec: writtenSpecOf(policy) },
   };
   // This fails if the wait has changed since the survey. From here on, the lock keeps the operator from changing it.
-  await swapRecord(context, policy, { ...record, term: promotion.term });
+  await swapRecord(context, policy, { ...record, term: termOfUndo(promotion) });
   await journal.save({ replacement: promotion });
   if (isPlanned) await stopLeader(run, order, promotion, likely!);
   else await held(run, leader.name);
   const chosen = await choose(run, order, promotion, await detachAll(run, order, promotion));
   if (journal.state.details.operation === 'switchover') noteDetails(run, 'switchover', { formerLeader: leader.name });
   await journal.save({ replacement: chosen });
-  const isNodeSuspect = !isPlanned && order.survey.leader.silence?.kind === 'unreachable';
+  const { member, nextClaim } = chosen.successor;
+  const isBesideLeader = memberNamed(database, member)!.pod?.spec.nodeName === leader.pod?.spec.nodeName;
+  const isNodeSuspect = nextClaim === undefined && !isBesideLeader;
   await Promise.all([isNodeSuspect && avoidNodeOf(context, database, leader), finish(run, chosen, database)]);
-  return chosen.successor.member;
+  return member;
 }

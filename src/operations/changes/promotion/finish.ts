@@ -1,33 +1,29 @@
-// Finishes or undoes the promotion that the journal records. A first run and a recovery take the same path.
+// Finishes the promotion that the journal records. A first run and a recovery take the same path.
 
 import { PODS } from '../../../client/resources.ts';
 import { isStatus } from '../../../schema/status.ts';
 import { OperationError } from '../../base/context.ts';
 import type { PolicyStatus } from '../../base/data-policy.ts';
 import { isReady } from '../../base/facts/pod-facts.ts';
-import { shortened } from '../../base/text.ts';
 import { setName } from '../../custody/volume-sets/set.ts';
-import { keepBytesOf, memberNamed, type Replicated } from '../../failover/database.ts';
+import type { Replicated } from '../../failover/database.ts';
 import { failover } from '../../failover/reasons.ts';
 import { RecordChanged, updateStatus, withVerdict } from '../../failover/record.ts';
-import { addressToAvoid } from '../../failover/steps.ts';
 import { cannot } from '../../failover/verdict.ts';
 import { nudge } from '../../workload/objects.ts';
 import type { Run } from '../change.ts';
 import { isHeld, podNamed } from '../gate/hold.ts';
 import { waitUntil } from '../wait.ts';
-import { databaseIn, execOn, policyOf } from './members.ts';
+import { untilAttached } from './attach.ts';
+import { databaseIn, execOn, messageOf, policyOf, QUERY_MS, whileAnswering } from './members.ts';
 import { beginStop, depose, held, release, untilStopped } from './pods.ts';
-import type { AnyPromotion, ChosenPromotion } from './record.ts';
+import type { ChosenPromotion } from './record.ts';
 import { isSwapped, reuseOldVolume, swapVolumes } from './volumes.ts';
 
-const QUERY_MS = 8000;
 /** After this long, the lock is released so that a user can repair a leader that does not start. */
-const START_MS = 3 * 60_000;
+export const START_MS = 3 * 60_000;
 /** A kubelet that was refused a new claim, because the API server did not yet know of its pod, waits 10 s to retry. */
 const NUDGE_EVERY_MS = 1500;
-
-const messageOf = (error: Error): string => shortened(error.message);
 
 /** The old leader may have had log that it never acknowledged. Its absence is no loss of data. */
 function afterPromotion(status: PolicyStatus, promotion: ChosenPromotion, now: number): PolicyStatus {
@@ -39,7 +35,7 @@ function afterPromotion(status: PolicyStatus, promotion: ChosenPromotion, now: n
   return {
     ...(record ? withVerdict(status, cannot(failover.Promoting({})), now) : status),
     ...(known && { history: known }),
-    ...(record && { failover: { ...record, armed: false, standbys: [], formerAddress } }),
+    ...(record && { failover: { ...record, armed: false, standbys: [], ...(formerAddress && { formerAddress }) } }),
   };
 }
 
@@ -63,7 +59,8 @@ async function promoteSuccessor(run: Run, promotion: ChosenPromotion, known: Rep
     }
     const present = database ?? (await databaseIn(run, promotion));
     database = undefined;
-    return present.driver.promote(execOn(run, present, member), { term, slots }).then(() => null, messageOf);
+    const promoting = present.driver.promote(execOn(run, present, member), { term, slots });
+    return whileAnswering(run, present, member, promoting).then(() => null, messageOf);
   });
 }
 
@@ -75,25 +72,9 @@ async function stopSuccessor(run: Run, promotion: ChosenPromotion, known: Replic
   await untilStopped(run, member);
 }
 
-/** Attaches the standbys that are still detached. Returns what keeps one from following. */
-async function attachAll(run: Run, promotion: AnyPromotion, database: Replicated, pending: Set<string>) {
-  const { term, phase, leader, leaderAddress, standbys } = promotion;
-  const isUndo = phase === 'preparing';
-  const avoid = isUndo ? undefined : addressToAvoid(leaderAddress, memberNamed(database, leader));
-  const attempts = standbys
-    .filter(({ member }) => pending.has(member))
-    .map(async ({ member, name }) => {
-      const step = { term, name: isUndo ? name : null, keepBytes: keepBytesOf(memberNamed(database, member)), avoid };
-      await database.driver.attach(execOn(run, database, member, QUERY_MS), step);
-      pending.delete(member);
-    });
-  const [failed] = (await Promise.allSettled(attempts)).filter((each) => each.status === 'rejected');
-  return failed === undefined ? null : messageOf(failed.reason);
-}
-
-/** Waits until the leader's pod is Ready, and its server leads with at least this much of the log. */
-function untilLeading(run: Run, promotion: AnyPromotion, position: number): Promise<void> {
-  const { leader, leaderUid, identity, term } = promotion;
+/** Waits until the leader's pod is Ready, and its server leads with all of the successor's log. */
+function untilLeading(run: Run, promotion: ChosenPromotion): Promise<void> {
+  const { leader, leaderUid, identity, term, successor } = promotion;
   const { context, options } = run;
   let nudgedAt = context.clock.monotonic();
   const obstacle = async (): Promise<string | null> => {
@@ -110,25 +91,11 @@ function untilLeading(run: Run, promotion: AnyPromotion, position: number): Prom
     if (report.identity !== identity) throw new OperationError(`${leader} has started with another database`);
     if (report.role === 'follower')
       return database.driver.resume(exec, { term }).then(() => `${leader} has started as a standby`, messageOf);
-    if (report.position < position) throw new OperationError(`${leader} has started without the end of the log`);
+    if (report.position < successor.position)
+      throw new OperationError(`${leader} has started without the end of the log`);
     return null;
   };
   return waitUntil(run, `${leader} leads`, obstacle, Math.max(START_MS, run.options.timeoutMs ?? 0));
-}
-
-/** Lets a wait time out with a warning, because the leader already serves. */
-const tolerating = ({ context }: Run, wait: Promise<void>): Promise<void> =>
-  wait.catch((error: Error) => {
-    context.signal.throwIfAborted();
-    context.warn('unfinished', `${error.message}. The operator keeps trying`);
-  });
-
-async function untilAttached(run: Run, promotion: AnyPromotion, except?: string): Promise<void> {
-  const pending = new Set(promotion.standbys.map(({ member }) => member).filter((member) => member !== except));
-  const obstacle = async () => attachAll(run, promotion, await databaseIn(run, promotion), pending);
-  // The operator attaches standbys in any case, and has to be free to notice the next failure.
-  const withinMs = run.context.isOperator ? 0 : 45_000;
-  await tolerating(run, waitUntil(run, 'the standbys are attached', obstacle, withinMs));
 }
 
 async function swap(run: Run, promotion: ChosenPromotion, known: Replicated | undefined): Promise<void> {
@@ -154,39 +121,17 @@ async function swap(run: Run, promotion: ChosenPromotion, known: Replicated | un
 /** `known` is the database as it was just read, which saves reading it again while writes are paused. */
 export async function finish(run: Run, chosen: ChosenPromotion, known?: Replicated): Promise<void> {
   const { journal } = run;
-  const { leader, successor } = chosen;
+  const { leader } = chosen;
   if (chosen.phase === 'prepared') {
     await Promise.all([depose(run, leader), promoteSuccessor(run, chosen, known)]);
     await journal.save({ replacement: { ...chosen, phase: 'committed' } });
   }
   await swap(run, chosen, known);
-  const failure = await untilLeading(run, chosen, successor.position).catch((error: unknown) => {
+  const failure = await untilLeading(run, chosen).catch((error: unknown) => {
     if (!(error instanceof OperationError) || run.context.signal.aborted) throw error;
     return error;
   });
-  if (failure === undefined) await untilAttached(run, chosen, successor.member);
+  if (failure === undefined) await untilAttached(run, chosen);
   await journal.save({ replacement: undefined });
   if (failure !== undefined) throw failure;
-}
-
-/** No standby was promoted, so the leader goes on with its own volume. */
-async function undo(run: Run, promotion: AnyPromotion): Promise<void> {
-  const { leader, leaderUid, term } = promotion;
-  const pod = await podNamed(run, leader);
-  const wasStopped = pod?.metadata.uid !== leaderUid || pod.metadata.deletionTimestamp !== undefined;
-  await release(run, leader);
-  await untilAttached(run, promotion);
-  // Only a planned promotion has prepared the leader's files for a start as a standby.
-  if (promotion.isPlanned) {
-    if (wasStopped) await untilLeading(run, promotion, 0);
-    const database = await databaseIn(run, promotion);
-    await database.driver.resume(execOn(run, database, leader), { term });
-  }
-  await run.journal.save({ replacement: undefined });
-}
-
-export async function settlePromotion(run: Run): Promise<void> {
-  const { replacement } = run.journal.state;
-  if (replacement?.kind !== 'promotion') return;
-  await (replacement.phase === 'preparing' ? undo(run, replacement) : finish(run, replacement));
 }

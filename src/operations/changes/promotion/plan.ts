@@ -62,7 +62,9 @@ async function orderFor(run: Run, to: string | undefined): Promise<Order> {
 
 async function carryOut(run: Run, to: string | undefined, planned: Order): Promise<void> {
   const order = await orderFor(run, to);
-  if (order.isPlanned !== planned.isPlanned) refuse(`the state of ${order.record.leader} has changed. Run this again`);
+  // A leader that has been lost since the plan is replaced all the same, because the lock keeps the operator from it.
+  const hasChanged = order.isPlanned ? !planned.isPlanned : order.isForced !== planned.isForced;
+  if (hasChanged) refuse(`the state of ${order.record.leader} has changed. Run this again`);
   if (order.isForced)
     run.context.warn('accepted', 'commits that only the old leader or an absent standby had are lost');
   const successor = await promote(run, order);

@@ -11,8 +11,8 @@ interface PromotionFields {
   readonly leaderAddress: string | undefined;
   readonly identity: string;
   readonly reason: string;
-  /** The leader works, and is stopped cleanly first. */
-  readonly isPlanned: boolean;
+  /** The leader's files may have been prepared for a start as a standby, which an undo has to take back. */
+  readonly mayBeDemoted: boolean;
   /** The standbys that are detached. They get their names back if the promotion is undone. */
   readonly standbys: readonly { readonly member: string; readonly name: string }[];
   /** The DataPolicy's StatefulSets and login, because the policy may be deleted in the middle. */
@@ -43,3 +43,6 @@ export type ChosenPromotion = PromotionFields & {
 };
 
 export type AnyPromotion = Promotion | ChosenPromotion;
+
+/** A step of the promotion that arrives after its undo then has no effect. */
+export const termOfUndo = ({ term }: Promotion): number => term + 1;

@@ -3,9 +3,10 @@
 import type { Context } from '../../base/context.ts';
 import { isCordoned } from '../../base/facts/node-facts.ts';
 import { SILENCE_MS } from '../../base/facts/operations.ts';
-import type { ChangeState } from '../../changes/change-record.ts';
+import { type ChangeState, detailsOf } from '../../changes/change-record.ts';
+import { runOf } from '../../changes/lock.ts';
 import { failOver } from '../../changes/promotion/fail-over.ts';
-import { takeOver } from '../../changes/take-over.ts';
+import { settle } from '../../changes/settle.ts';
 import type { FoundJournal } from '../../custody/journal.ts';
 import { memberNamed } from '../../failover/database.ts';
 import type { Lock } from '../../failover/lock.ts';
@@ -18,6 +19,12 @@ import { PolicyReader } from '../../policy/reader.ts';
 const POLL_MS = 1000;
 const TIMEOUT_MS = 60_000;
 
+/** A switchover keeps its lock until all members are healthy, and that may take a copy of the database. */
+export function hasPromoted({ journal }: Lock): boolean {
+  const state = journal.state as ChangeState;
+  return state.replacement === undefined && detailsOf(state, 'switchover')?.formerLeader !== undefined;
+}
+
 export class Promotions {
   /** A journal's silence is measured on this process's clock. */
   #sighting: { readonly version: string | undefined; readonly at: number } | undefined;
@@ -29,7 +36,16 @@ export class Promotions {
     if (this.#sighting === undefined || this.#sighting.version !== version) this.#sighting = { version, at: now };
     if (journal.holder !== '' && now - this.#sighting.at < SILENCE_MS) return POLL_MS;
     const options = { namespace, name: workload, timeoutMs: TIMEOUT_MS };
-    await takeOver(context, options, journal as FoundJournal<ChangeState>, {});
+    const found = journal as FoundJournal<ChangeState>;
+    // A change's usual recovery would also query every member, and keep the lock while it waits for a lost leader.
+    const run = runOf(context, options, found.state);
+    await run.journal.lock(found);
+    try {
+      await settle(run);
+      await run.journal.release(false);
+    } finally {
+      await run.journal.release(true);
+    }
     return 1;
   }
 

@@ -23,7 +23,7 @@ import { carryOut } from '../../failover/steps.ts';
 import { leaderReportIn, type Survey } from '../../failover/survey.ts';
 import { cannot, isEvidenceFresh, type Verdict, verdictOn, whyNoFailover } from '../../failover/verdict.ts';
 import type { MemberTransport } from '../../members/transport.ts';
-import type { Promotions } from './promotions.ts';
+import { hasPromoted, type Promotions } from './promotions.ts';
 
 const PULSE_MS = 1500;
 /** The survey starts once the leader's answer is this late. */
@@ -33,7 +33,7 @@ const SOON_MS = 200;
 const SURVEY_MS = { armed: 30_000, unarmed: 4000, hopeless: 15_000 };
 const RENEWAL_MS = 55_000;
 
-export interface Transports {
+interface Transports {
   readonly queries: MemberTransport;
   readonly steps: MemberTransport;
 }
@@ -73,7 +73,10 @@ export class DatabaseWatch {
     const database = await readDatabase(context, policy);
     // The lock is read after the record. A promotion takes the lock and then changes the record, so one of them shows it.
     const lock = await findLock(context, database);
-    if (lock?.isPromotion) return this.#forgetting(await this.#promotions.resume(context, database.namespace, lock));
+    if (lock?.isPromotion) {
+      const delayMs = await this.#promotions.resume(context, database.namespace, lock);
+      if (!hasPromoted(lock)) return this.#forgetting(delayMs);
+    }
     if (!isReplicated(database)) return this.#giveUp(context, policy, whyUnsupported(database));
     const reach = { context, transport: this.#transports.queries, database };
     const leader = await findLeader(reach);
