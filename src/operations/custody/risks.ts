@@ -41,7 +41,7 @@ export const RISKS = {
   },
   'volatile-data': {
     harm: 'A member stops although some of its data is only in memory or outside its claims, or a restore lacks the rows of unlogged or `MEMORY` tables. It has the effect of `rollout.allowDataLoss` for one run.',
-    commands: `${RESTARTS}, \`switchover\`, \`restore\`, \`volumes use\``,
+    commands: `${RESTARTS}, \`switchover\`, \`restore\`, \`volumes use\`, \`protect --failover\``,
   },
   'other-server': {
     harm: 'A second database server in the pod, which the backup leaves out, may restart without its data.',

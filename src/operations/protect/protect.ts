@@ -68,7 +68,9 @@ async function makePlan(context: Context, options: ProtectOptions): Promise<Prep
   const { settings, gaps: ofLog, ...log } = await chooseLog(context, options, facts);
   const addsSchedule = options.store !== undefined && !facts.schedules.some((each) => backsUp(each, facts.set));
   const access = addsSchedule ? await readAccess(context, options) : undefined;
-  const { wanted: unmarked, unprotected, ...plan } = planProtection({ ...options, ...log, access }, facts);
+  // With failover, this risk concerns the promotions, and not the schedule's runs.
+  const accept = options.accept?.filter((id) => !options.failover || id !== 'volatile-data');
+  const { wanted: unmarked, unprotected, ...plan } = planProtection({ ...options, ...log, access, accept }, facts);
   const policy = unmarked.find(({ kind }) => kind === 'DataPolicy');
   const armsFailover = await checkFailover(context, options, policy);
   const stays = ({ reason }: Reason): boolean => armsFailover === undefined || !CLOSED_BY_FAILOVER.includes(reason);

@@ -14,6 +14,7 @@ import { bed, client, cluster, kubeIn, newNamespace, perdureOk } from './bed.ts'
 
 export const SAFE_NODE = 'n4';
 const SAFE_TAINT = 'bed.test/safe';
+export const SAFE_PLACEMENT = { tolerations: [{ key: SAFE_TAINT }], nodeSelector: { 'kubernetes.io/hostname': SAFE_NODE } };
 const WRITER = join(root, 'tests/rig/writers/write-anew.py');
 const SETTLE_MS = 5 * 60_000;
 
@@ -23,8 +24,7 @@ const networkOf = (node: string) => `--net=/run/netns/${process.env.PERDURE_BED 
 export async function reserveSafeNode(...helmArguments: string[]) {
   await bed('power-on', SAFE_NODE);
   await retry('the node is tainted', () => cluster.ok(['taint', '--overwrite', 'node', SAFE_NODE, `${SAFE_TAINT}=:NoSchedule`]));
-  const placement = { tolerations: [{ key: SAFE_TAINT }], nodeSelector: { 'kubernetes.io/hostname': SAFE_NODE } };
-  const values = Object.entries(placement).flatMap(([key, value]) => ['--set-json', `${key}=${JSON.stringify(value)}`]);
+  const values = Object.entries(SAFE_PLACEMENT).flatMap(([key, value]) => ['--set-json', `${key}=${JSON.stringify(value)}`]);
   await bed('install-operator', ...values, ...helmArguments);
 }
 
@@ -63,6 +63,13 @@ export class Writer {
   longestPause(since: number): number {
     const times = this.writes.map(({ acknowledged }) => acknowledged).filter((time) => time > since);
     return Math.max(...times.map((time, index) => time - (times[index - 1] ?? since)));
+  }
+
+  /** From the last acknowledgement before a fault at this time, to the first of a write that was sent after it. */
+  pauseAround(time: number): number {
+    const { acknowledged: next } = this.writes.find(({ sent }) => sent > time);
+    const earlier = this.writes.filter(({ acknowledged }) => acknowledged <= time);
+    return next - earlier.at(-1).acknowledged;
   }
 
   pause = () => this.#child.kill('SIGSTOP');
