@@ -86,6 +86,8 @@ export const PERDURE_KEYS: readonly PerdureKey[] = [
     ['restore-test-of', 'Namespace', 'a StatefulSet name', 'Marks the temporary namespace of a restore test.', 'restore.md#tests'],
     ['join-settings', 'ConfigMap', '`true`', 'Marks the settings that a DataPolicy writes for a new member.', 'scale-up.md#etcd'],
     ['replaced-by-restore-of', 'Secret, ConfigMap', 'a workload name', 'Marks the previous version of an object that a restore replaced.', 'reference/restore.md#existing-objects'],
+    ['standby-of', 'the standbys that the operator runs, and their objects', 'a StatefulSet name', "Names the leader's StatefulSet.", 'reference/failover.md#the-operators-standbys'],
+    ['retry', 'Pod, PersistentVolumeClaim', 'empty', 'Is set and removed at once, so that Kubernetes looks at the object again.', 'failover.md'],
     ['copy', 'objects of a restored copy', 'a workload name', 'Marks the objects and claims of a copy under another name.', 'reference/restore.md#another-name'],
   ]),
   ...keys('perdure.dev', 'annotation', 'Perdure', [
@@ -106,6 +108,9 @@ export const PERDURE_KEYS: readonly PerdureKey[] = [
     ['kept-with', 'Service', 'the name of kept volumes', "Marks a Service of the former chart, which leads to the migrated database.", 'reference/migrations.md#what-is-applied'],
     ['suspended-by-migration', 'BackupSchedule', '`true`', 'The way back from an operator resumes this schedule.', 'reference/migrations.md#what-is-applied'],
     ['upgrade', 'StatefulSet', 'JSON', 'The images, backup and former update strategy of an unfinished upgrade.', 'upgrade.md#go-back'],
+    ['failover', 'StatefulSet', 'JSON', 'Its commits may wait for standbys. The operator ends that wait once no DataPolicy asks for it.', 'failover.md#turn-it-off'],
+    ['standby-digest', 'the standbys that the operator runs, and their objects', 'a hash', 'What the operator last wrote.', 'reference/failover.md#the-operators-standbys'],
+    ['standby-verifier', 'Service', 'a SCRAM verifier', "Checks the standbys' password, and does not reveal it.", 'reference/failover.md#the-operators-standbys'],
     ['recreating', 'StatefulSet', '`true`', 'Some pods are not updated yet.', 'recreate.md#how-it-works'],
     ['lineage', 'StatefulSet', 'JSON', 'Ties a restored workload and its claims to the backups of its source.', 'reference/retention.md#after-a-restore'],
     ['unprotected', 'StatefulSet, Deployment', 'its UID', 'The workload was restored without its schedule. It has no effect while a schedule covers the workload.', 'lost-cluster.md#recover'],

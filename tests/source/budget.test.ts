@@ -35,7 +35,11 @@ const DIRECT = {
     'postgresql/restart/reconnect.sh',
     'postgresql/save.sh',
     'postgresql/source.sh',
+    'postgresql/standby-set/admit.sh',
+    'postgresql/standby-set/dismiss.sh',
+    'postgresql/standby-set/index.ts',
   ],
+  'It copies files over a replication connection, and locks no table.': ['postgresql/standby-set/clone.sh'],
   'It only wraps the client of `cli`.': [
     'redis/backup/hellos.sh',
     'redis/cluster/commands.sh',

@@ -45,6 +45,8 @@ const EXAMPLES: Readonly<Record<string, Param>> = {
   database: 'shop',
   time: '2026-06-01T12:00:00Z',
   isFollower: false,
+  loss: undefined,
+  trouble: undefined,
   configurations: ['ValidatingWebhookConfiguration perdure-operator'],
   cause: { message: "(the database's reason)" },
 };

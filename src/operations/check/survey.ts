@@ -1,3 +1,4 @@
+import { standbyOf } from '../base/standby-set.ts';
 import type { Finding } from '../base/finding.ts';
 import { bySeverity, type Fix, type Rule } from '../base/finding.ts';
 import type { SetDataFacts } from '../base/member-facts.ts';
@@ -58,7 +59,10 @@ export function survey(
   const world = new World({ ...observed, reports }, now);
   const sets = observed.statefulSets
     .map((set) => ({ set, subject: subjectOf('StatefulSet', set) }))
-    .filter(({ subject }) => only.length === 0 || only.some((each) => sameSubject(each, subject)));
+    // The operator derives its standbys from their leader, so that is where a finding is fixed.
+    .filter(({ set, subject }) =>
+      only.length === 0 ? standbyOf(set) === undefined : only.some((each) => sameSubject(each, subject)),
+    );
   let ignored = 0;
   const missing = only.length === 0 ? missingSets(world) : [];
   const findings = sets.flatMap(({ set }) => {

@@ -243,9 +243,9 @@ export const progress = reasons({
   SwitchoverFailed: (p: Switchover & { error?: string }) =>
     `the switchover from ${p.from} to ${p.to} failed${detail(p.error)}`,
   SwitchoverComplete: (p: LeaderChange) => `${p.to} took over from ${p.from} as the leader${inShard(p)}`,
-  Failover: (p: LeaderChange & { afterStop?: boolean; cause?: string }) =>
-    p.cause !== undefined
-      ? `failover: ${p.from} ${p.cause}, so it was restarted on the volume of ${p.to}`
+  Failover: (p: LeaderChange & { afterStop?: boolean; trouble?: string }) =>
+    p.trouble !== undefined
+      ? `failover: ${p.from} ${p.trouble}, so it was restarted on the volume of ${p.to}`
       : `failover: ${p.to} replaced ${p.from} as the leader${inShard(p)}${p.afterStop ? `, after ${p.from} was stopped` : '; the policy did not request it'}`,
   RestartUnprotected: (p: Member & { error: string }) =>
     `if ${p.member} starts with other data, its restart may not be reversible: ${p.error}`,
