@@ -1,8 +1,10 @@
 // Gives Perdure, Patroni and CloudNativePG the same faults at the same moments, on real kubelets. See ../README.md.
 import { spawn } from 'node:child_process';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import type { Armed, Contender, FAULTS } from '../../tests/rig/bed/failover.ts';
 import { run } from '../../tests/rig/process.ts';
 import { retry, until } from '../../tests/rig/waiting.ts';
+import type { Rival } from './rivals.ts';
 
 const ROUNDS = Number(process.env.PERDURE_ROUNDS ?? 10);
 const LOADS = (process.env.PERDURE_LOADS ?? 'idle,pgbench').split(',');
@@ -16,20 +18,21 @@ const median = (values: number[]) => {
 };
 
 describe.skipIf(!process.env.PERDURE_BED_STATE)('failover beside its rivals', { timeout: 2 * HOUR_MS }, () => {
-  let faults;
-  let ours;
-  let rivals;
-  let all;
+  let faults: typeof FAULTS;
+  let ours: Armed;
+  let rivals: Rival[];
+  let all: Contender[];
   const table = [];
 
   beforeAll(async () => {
-    const { Armed, FAULTS, reserveSafeNode } = await import('../../tests/rig/bed/failover.ts');
+    // These modules fail without a bed.
+    const bed = await import('../../tests/rig/bed/failover.ts');
     const { CloudNativePg, Patroni } = await import('./rivals.ts');
-    faults = FAULTS;
-    ours = new Armed('perdure-db');
+    faults = bed.FAULTS;
+    ours = new bed.Armed('perdure-db');
     rivals = [new Patroni('patroni'), new CloudNativePg('cloudnativepg')];
     all = [ours, ...rivals];
-    await reserveSafeNode();
+    await bed.reserveSafeNode();
     await Promise.all(all.map((each) => each.start()));
     for (const each of all) await run('env', ...each.asClient('pgbench', '--initialize', '--scale=5', '--quiet'));
   }, HOUR_MS);
@@ -45,7 +48,11 @@ describe.skipIf(!process.env.PERDURE_BED_STATE)('failover beside its rivals', { 
     const node = (await ours.leader()).spec.nodeName;
     const gather = async (rival) => {
       await retry(`${rival.namespace} switches over`, () => rival.leadFrom(node));
-      const hasMoved = () => rival.leader().then(({ spec }) => spec.nodeName === node, () => false);
+      const hasMoved = () =>
+        rival.leader().then(
+          ({ spec }) => spec.nodeName === node,
+          () => false,
+        );
       await until(`${rival.namespace} leads from ${node}`, hasMoved, 5 * 60_000);
       await rival.settled();
     };
@@ -55,9 +62,12 @@ describe.skipIf(!process.env.PERDURE_BED_STATE)('failover beside its rivals', { 
 
   /** Resolves once the load has run for 25 of the writer's commits. */
   async function startLoad(load: string, contenders) {
-    const loads = load === 'idle' ? [] : contenders.map((each) => spawn('env', each.asClient(...PGBENCH), { stdio: 'ignore' }));
+    const loads =
+      load === 'idle' ? [] : contenders.map((each) => spawn('env', each.asClient(...PGBENCH), { stdio: 'ignore' }));
     const counts = contenders.map(({ writer }) => writer.writes.length);
-    await until('the load has run', () => contenders.every(({ writer }, at) => writer.writes.length >= counts[at] + 25));
+    await until('the load has run', () =>
+      contenders.every(({ writer }, at) => writer.writes.length >= counts[at] + 25),
+    );
     return () => {
       for (const each of loads) each.kill('SIGKILL');
     };
@@ -78,21 +88,37 @@ describe.skipIf(!process.env.PERDURE_BED_STATE)('failover beside its rivals', { 
     for (const writer of beside) writer.stop();
     await Promise.all(all.map((each) => each.settled()));
     const lost = await Promise.all(all.map(async (each, at) => (await each.lost()).length - lostBefore[at].length));
-    console.log(`${fault}, ${load}:`, all.map(({ namespace }, at) => `${namespace} ${pauses[at].toFixed(1)} s, ${lost[at]} lost`).join('; '));
+    console.log(
+      `${fault}, ${load}:`,
+      all.map(({ namespace }, at) => `${namespace} ${pauses[at].toFixed(1)} s, ${lost[at]} lost`).join('; '),
+    );
     return all.map((_, at) => ({ seconds: pauses[at], lost: lost[at] }));
   }
 
   function record(event: string, load: string, { namespace }, results) {
     const seconds = results.map((each) => each.seconds);
     const lost = results.reduce((sum, each) => sum + each.lost, 0);
-    table.push({ event, load, of: namespace, 'median s': median(seconds).toFixed(1), 'longest s': Math.max(...seconds).toFixed(1), lost });
+    table.push({
+      event,
+      load,
+      of: namespace,
+      'median s': median(seconds).toFixed(1),
+      'longest s': Math.max(...seconds).toFixed(1),
+      lost,
+    });
   }
 
   describe.each(LOADS)('%s', (load) => {
     it.each(['power cut', 'partition'])('%s', async (fault) => {
       const rounds = [];
       while (rounds.length < ROUNDS) rounds.push(await round(fault, load));
-      for (const [at, each] of all.entries()) record(fault, load, each, rounds.map((results) => results[at]));
+      for (const [at, each] of all.entries())
+        record(
+          fault,
+          load,
+          each,
+          rounds.map((results) => results[at]),
+        );
       expect(await ours.lost()).toEqual([]);
     });
 

@@ -10,7 +10,7 @@ import { retry } from '../../tests/rig/waiting.ts';
 
 const CLUSTERS = { group: 'postgresql.cnpg.io', version: 'v1', resource: 'clusters' };
 
-abstract class Rival extends Contender {
+export abstract class Rival extends Contender {
   abstract readonly selector: string;
   abstract switchOver(to: string): Promise<unknown>;
 
@@ -22,7 +22,8 @@ abstract class Rival extends Contender {
   }
 
   async areAllReady() {
-    const isReady = ({ status }) => status.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True');
+    const isReady = ({ status }) =>
+      status.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True');
     return (await this.members()).filter(isReady).length === 3;
   }
 }
@@ -47,11 +48,15 @@ export class Patroni extends Rival {
     return (await this.members()).find(({ metadata }) => metadata.labels.role === 'master').metadata.name;
   }
 
-  switchOver = (to: string) => this.kube.ok(['exec', to, '--', 'patronictl', 'switchover', '--candidate', to, '--force']);
+  switchOver = (to: string) =>
+    this.kube.ok(['exec', to, '--', 'patronictl', 'switchover', '--candidate', to, '--force']);
 
   async isSettled() {
-    const members = JSON.parse(await this.kube.ok(['exec', await this.leaderName(), '--', 'patronictl', 'list', '-f', 'json']));
-    const follows = (each) => each.Role === 'Replica' && /running|streaming/.test(each.State) && each['Lag in MB'] === 0;
+    const members = JSON.parse(
+      await this.kube.ok(['exec', await this.leaderName(), '--', 'patronictl', 'list', '-f', 'json']),
+    );
+    const follows = (each) =>
+      each.Role === 'Replica' && /running|streaming/.test(each.State) && each['Lag in MB'] === 0;
     const streams = () => this.sql("select count(*) from pg_stat_replication where state = 'streaming'");
     return members.filter(follows).length === 2 && (await this.areAllReady()) && (await streams()) === '2';
   }
@@ -78,8 +83,19 @@ export class CloudNativePg extends Rival {
 
   /** As `kubectl cnpg promote` does. */
   switchOver(to: string) {
-    const status = { targetPrimary: to, targetPrimaryTimestamp: new Date().toISOString(), phase: 'Switchover in progress' };
-    return this.kube.ok(['patch', 'cluster/cnpg', '--subresource=status', '--type=merge', '-p', JSON.stringify({ status })]);
+    const status = {
+      targetPrimary: to,
+      targetPrimaryTimestamp: new Date().toISOString(),
+      phase: 'Switchover in progress',
+    };
+    return this.kube.ok([
+      'patch',
+      'cluster/cnpg',
+      '--subresource=status',
+      '--type=merge',
+      '-p',
+      JSON.stringify({ status }),
+    ]);
   }
 
   async isSettled() {

@@ -1,9 +1,9 @@
-import { standbyOf } from '../base/standby-set.ts';
 import type { Finding } from '../base/finding.ts';
 import { bySeverity, type Fix, type Rule } from '../base/finding.ts';
 import type { SetDataFacts } from '../base/member-facts.ts';
 import type { Observed } from '../base/observed.ts';
 import type { Params } from '../base/reason.ts';
+import { standbyOf } from '../base/standby-set.ts';
 import { type Subject, sameSubject, subjectOf } from '../base/subject.ts';
 import { World } from '../base/world.ts';
 import { missingSets } from '../why/causes/unfinished-operation.ts';

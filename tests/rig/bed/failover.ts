@@ -14,7 +14,10 @@ import { bed, client, cluster, kubeIn, newNamespace, perdureOk } from './bed.ts'
 
 export const SAFE_NODE = 'n4';
 const SAFE_TAINT = 'bed.test/safe';
-export const SAFE_PLACEMENT = { tolerations: [{ key: SAFE_TAINT }], nodeSelector: { 'kubernetes.io/hostname': SAFE_NODE } };
+export const SAFE_PLACEMENT = {
+  tolerations: [{ key: SAFE_TAINT }],
+  nodeSelector: { 'kubernetes.io/hostname': SAFE_NODE },
+};
 const WRITER = join(root, 'tests/rig/writers/write-anew.py');
 const SETTLE_MS = 5 * 60_000;
 
@@ -23,8 +26,13 @@ const networkOf = (node: string) => `--net=/run/netns/${process.env.PERDURE_BED 
 /** Keeps databases off the safe node, and runs the operator there. */
 export async function reserveSafeNode(...helmArguments: string[]) {
   await bed('power-on', SAFE_NODE);
-  await retry('the node is tainted', () => cluster.ok(['taint', '--overwrite', 'node', SAFE_NODE, `${SAFE_TAINT}=:NoSchedule`]));
-  const values = Object.entries(SAFE_PLACEMENT).flatMap(([key, value]) => ['--set-json', `${key}=${JSON.stringify(value)}`]);
+  await retry('the node is tainted', () =>
+    cluster.ok(['taint', '--overwrite', 'node', SAFE_NODE, `${SAFE_TAINT}=:NoSchedule`]),
+  );
+  const values = Object.entries(SAFE_PLACEMENT).flatMap(([key, value]) => [
+    '--set-json',
+    `${key}=${JSON.stringify(value)}`,
+  ]);
   await bed('install-operator', ...values, ...helmArguments);
 }
 
@@ -137,7 +145,9 @@ export abstract class Contender {
   ];
 
   sql = (query: string) =>
-    retry(`${this.namespace} answers`, async () => (await run('env', ...this.asClient('psql', '-XAtqc', query))).trim());
+    retry(`${this.namespace} answers`, async () =>
+      (await run('env', ...this.asClient('psql', '-XAtqc', query))).trim(),
+    );
 
   /** The acknowledged writes that the database lacks. */
   async lost() {
@@ -152,7 +162,9 @@ export abstract class Contender {
 }
 
 export const exampleObjects = (path: string) =>
-  parseAllDocuments(readFileSync(join(root, 'examples', path), 'utf8'), { version: '1.1' }).map((each) => each.toJS({ maxAliasCount: -1 }));
+  parseAllDocuments(readFileSync(join(root, 'examples', path), 'utf8'), { version: '1.1' }).map((each) =>
+    each.toJS({ maxAliasCount: -1 }),
+  );
 
 /** Gives a StatefulSet volumes that cannot leave their node, and one pod on each node. */
 export function onLocalVolumes({ spec }) {
@@ -188,6 +200,12 @@ export class Armed extends Contender {
     const { conditions, failover, phase, health } = await this.status();
     const isArmed = conditions.some(({ type, status }) => type === 'CanFailOver' && status === 'True');
     const streams = () => this.sql("select count(*) from pg_stat_replication where sync_state = 'quorum'");
-    return isArmed && failover.standbys.length === 2 && phase === 'Settled' && health.state !== 'failing' && (await streams()) === '2';
+    return (
+      isArmed &&
+      failover.standbys.length === 2 &&
+      phase === 'Settled' &&
+      health.state !== 'failing' &&
+      (await streams()) === '2'
+    );
   }
 }

@@ -29,7 +29,7 @@ export async function failOver(context: Context, order: Omit<Order, 'reason'>, c
   const command = commandLine(`switchover sts/${options.name}`, options, {});
   const run = runOf(context, options, newChangeState(context, command, { operation: 'failover' }));
   const to = await whileLocked(run, () => promote(run, { ...order, reason: `${from} ${cause}` }));
-  const event = progress.Failover({ from, to, cause });
+  const event = progress.Failover({ from, to, trouble: cause });
   const { keptVolumes } = run.journal.state;
   const kept = keptVolumes.length === 0 ? [] : [`Its old volume is kept as ${listed(keptVolumes)}`];
   const message = [event.message, ...kept, ...context.warnings].join('. ');

@@ -163,7 +163,7 @@ async function inspect(
     from,
     to,
     image: options.image,
-    replicas: members.length - 1,
+    replicas: members.length - 1 + (standbySetIn(snapshot)?.members.length ?? 0),
     dataPath: options.pgdata,
     isFromChart,
   });

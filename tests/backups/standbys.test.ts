@@ -1,0 +1,84 @@
+// The standbys that the operator runs for a single PostgreSQL. standbys-changes.test.ts takes them through the changes.
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { hasPostgres } from '../rig/backups/postgres.ts';
+import { canRun, Site } from '../rig/backups/site.ts';
+import { SingleServer } from '../rig/failover/single-server.ts';
+import { retry, until } from '../rig/waiting.ts';
+
+describe.skipIf(!canRun || !hasPostgres)('a single server with failover', { timeout: 1_200_000 }, () => {
+  const site = new Site();
+  const db = new SingleServer(site);
+  const store = () => `${site.home}/store`;
+
+  beforeAll(async () => {
+    await site.start();
+    await db.install('single', 'postgres:15');
+  }, 600_000);
+
+  afterAll(() => {
+    db.writer?.stop();
+    return site.remove();
+  });
+
+  it('is refused while it has rows that no standby would have', async () => {
+    await db.sql('create unlogged table cache as select 1');
+    await expect(db.run('protect', 'sts/db', '--failover', '--yes')).rejects.toThrow('--accept volatile-data');
+    expect(await db.kube.ok(['get', 'datapolicies', '-o', 'name'])).toBe('');
+    await db.sql('drop table cache');
+  });
+
+  it('gets two standbys on other nodes, which serve reads', async () => {
+    const { failover, armsFailover } = await db.run('protect', 'sts/db', '--failover', '--yes');
+    expect([failover.state, armsFailover.waitMs > 0]).toEqual(['armed', true]);
+    await db.settled();
+    const { items: pods } = await db.kube.json(['get', 'pods']);
+    expect(new Set(pods.map(({ spec }) => spec.nodeName)).size).toBe(3);
+    expect(await retry('a standby answers', () => db.through('db-follower', 'select pg_is_in_recovery()'))).toBe('t');
+  });
+
+  it("gives them the leader's access rules and settings", async () => {
+    await db.sql("alter system set work_mem = '7MB'");
+    await db.kube.ok([
+      'exec',
+      'db-0',
+      '--',
+      'sh',
+      '-c',
+      'sed -i "1i host all former all reject" "$PGDATA/pg_hba.conf"',
+    ]);
+    await db.sql('select pg_reload_conf()');
+    const query = "select current_setting('work_mem'), count(*) from pg_hba_file_rules where user_name = '{former}'";
+    await until('a standby has them', async () => (await db.sql(query, db.standby(1))) === '7MB|1');
+  });
+
+  it('fails over without a loss, and its log continues', async () => {
+    await db.run('backup', 'sts/db', store());
+    const { spec } = await db.kube.json(['get', 'pod', 'db-0']);
+    await site.perdure.command(['fault', 'inject', 'partition', `node/${spec.nodeName}`]);
+    await until('it has failed over', async () => (await db.status()).failover.timeline === 2);
+    await site.perdure.command(['fault', 'heal', '--all']);
+    await db.settled();
+    const acknowledged = db.writer.writes.map(({ n }) => String(n));
+    const at = new Date().toISOString();
+    await db.run('backup', 'sts/db', store(), '--log');
+    await site.run('restore', `${store()}/db`, `--at=${at}`, '-n', 'single', '--name=copy');
+    expect((await db.sql('table ledger', 'copy-0')).split('\n')).toEqual(expect.arrayContaining(acknowledged));
+    expect(await db.sql('show synchronous_standby_names', 'copy-0')).toBe('');
+    expect((await db.kube.json(['get', 'datapolicy', 'copy'])).spec.failover).toBeUndefined();
+  });
+
+  it('commits without them once failover is off, and keeps their claims', async () => {
+    const { failover } = await db.run('protect', 'sts/db', '--no-failover', '--yes');
+    expect(failover.message).toContain('data-db-standby-0');
+    const since = Date.now();
+    await until('a write is acknowledged', () => db.writer.hasWrittenSince(since));
+    const kinds = 'statefulsets,services,secrets,networkpolicies,pdb,pvc';
+    const left = async () =>
+      (await db.kube.ok(['get', kinds, '-l', 'perdure.dev/standby-of', '-o', 'name'])).trim().split('\n');
+    await until('only the claims are left', async () => (await left()).length === 2);
+    expect(await left()).toEqual([0, 1].map((ordinal) => `persistentvolumeclaim/data-${db.standby(ordinal)}`));
+    const traces =
+      "select count(*) from pg_roles where rolname ~ 'perdure' union all select count(*) from pg_hba_file_rules where user_name::text ~ 'perdure'";
+    expect(await db.sql(traces)).toBe('0\n0');
+  });
+});
