@@ -196,4 +196,6 @@ interface FailoverAssumptions {
   readonly maxLostWrites?: number;
   /** A leader that receives SIGTERM switches over before it exits. */
   readonly stepsDown?: true;
+  /** Matches a setting on the server's command line with which Perdure's own failover cannot be armed. */
+  readonly unarmableWith?: RegExp;
 }

@@ -54,6 +54,8 @@ export interface Surroundings {
   /** Whether the pod still exists in the API. A force-deleted pod may keep running. */
   isKnown(member: string, podUid: string): boolean;
   replicas(): number;
+  /** The names of the database's other StatefulSets. */
+  partners?(): readonly string[];
   recordEvent(what: string, detail: string): void;
   /** Called after any change that may have stopped or lost writes. */
   judged?(database: Database): void;
@@ -121,7 +123,7 @@ export class Database {
     this.#updateWriteState();
   }
 
-  isMember = (pod: string): boolean => pod.replace(/-\d+$/, '') === this.set;
+  isMember = (pod: string): boolean => [this.set, ...(this.#env.partners?.() ?? [])].includes(pod.replace(/-\d+$/, ''));
   runs = (member: string): boolean => (this.#copies.get(member)?.podUid ?? null) !== null;
   runsAs = (member: string, podUid: string): boolean => this.#copies.get(member)?.podUid === podUid;
   answer = (member: string, path: string, post: unknown): unknown => this.dialect.answer(this, member, path, post);
@@ -203,6 +205,14 @@ export class Database {
     const leadsOn = leads && !Number.isFinite(this.failover.electAfterMs);
     if (leads && !leadsOn) this.leader = null;
     if (this.#sinceMs === null) this.#cutAt(Math.max(...[...this.#copies.values()].map((copy) => this.#endOf(copy))));
+    this.#updateWriteState();
+  }
+
+  /** Gives the stopped leader a stopped member's disk. That member gets the leader's, or an empty one. */
+  giveToLeader(member: string, isExchange: boolean): void {
+    const [own, other] = [this.#copyOf(this.leader ?? ''), this.#copyOf(member)];
+    for (const copy of [own, other]) if (copy.podUid !== null) this.ended(copy.name, copy.podUid);
+    [own.end, other.end] = [other.end, isExchange ? own.end : 0];
     this.#updateWriteState();
   }
 

@@ -1,7 +1,7 @@
 import { SAFETY_FACT_NAMES } from '../../operations/databases/profile.ts';
 import type { DataProfile, Request } from '../../operations/members/index.ts';
 import type { Database } from './database.ts';
-import type { Dialect } from './dialects.ts';
+import { type Dialect, EXEC } from './dialects.ts';
 
 const request = (path: string, post?: object): Request => ({ http: { port: 1, path, ...(post && { post }) } });
 
@@ -84,6 +84,8 @@ export function standInDialect({ profile, votes, hasFixedLeader, formatName }: S
     reportsFormat: reported.includes('format'),
     answer(database, member, path, post) {
       if (path === 'facts') return factsOf(database, member);
+      // A check that runs in a member, such as that for unlogged tables, finds nothing.
+      if (path === EXEC) return '';
       const named = (post as { readonly member?: string }).member;
       if (path === 'leave') return database.removeVoter(database.idOf(named ?? ''));
       return database.handOver(member, named ?? database.followers()[0] ?? member);

@@ -38,6 +38,12 @@ async function busiestNode() {
   return choices.toSorted((a, b) => b.hit.length - a.hit.length)[0]!;
 }
 
+async function audit(): Promise<void> {
+  const audits = await Promise.all(databases.map((database) => database.audit()));
+  totals.acknowledged = sum(audits.map(({ acknowledged }) => acknowledged));
+  totals.lost = sum(audits.map(({ lost }) => lost));
+}
+
 async function play(round: Round, turn: number): Promise<void> {
   const { node, hit } = await busiestNode();
   const before = await Promise.all(databases.map((database) => database.failovers()));
@@ -54,21 +60,21 @@ async function play(round: Round, turn: number): Promise<void> {
     }
   };
   const steps = await round.run({ cluster, operator, node, hit, turn, untilWriting });
-  await Promise.all(databases.map((database) => database.settled()));
+  // A standby that has acknowledged a lost commit cannot follow the new leader, so its database would never settle.
+  await audit();
+  if (totals.lost === 0) await Promise.all(databases.map((database) => database.settled()));
   for (const writer of beside) writer.stop();
   const after = await Promise.all(databases.map((database) => database.failovers()));
-  const audits = await Promise.all(databases.map((database) => database.audit()));
+  await audit();
   const replaced = databases.filter((_, index) => after[index]! > before[index]!);
   const paused = replaced.map(({ writer }) => writer.longestPause(since));
   pauses.get(round.kind)!.push(...paused);
   totals.failovers += replaced.length;
-  totals.acknowledged = sum(audits.map(({ acknowledged }) => acknowledged));
-  totals.lost = sum(audits.map(({ lost }) => lost));
   const outcome = `${replaced.length} of ${hit.length} failed over in ${seconds(Date.now() - since)}`;
   const seen = steps === undefined ? '' : ` (${steps.join(' ')})`;
   console.error(`${nameOf(round)}${seen}: ${outcome}; paused ${paused.map(seconds).join(', ')}`);
   console.error(`  so far ${totals.failovers} failovers, ${totals.lost} of ${totals.acknowledged} commits lost`);
-  await Promise.all(replaced.map((database) => database.releaseKeptVolumes()));
+  if (totals.lost === 0) await Promise.all(replaced.map((database) => database.releaseKeptVolumes()));
 }
 
 function printSummary(): void {
@@ -95,7 +101,7 @@ try {
   await cluster.up();
   operator.start(cluster);
   await Promise.all(databases.map((database) => database.start()));
-  for (let turn = 0; totals.failovers < Number(values.failovers); turn++)
+  for (let turn = 0; totals.failovers < Number(values.failovers) && totals.lost === 0; turn++)
     await play(rounds[turn % rounds.length]!, turn);
   process.exitCode = totals.lost + totals.stalls === 0 ? 0 : 1;
 } finally {

@@ -38,5 +38,8 @@ export const POSTGRESQL: Database = {
   versionParts: 2,
   symptoms: SYMPTOMS,
   profile: postgresql,
+  failover: {
+    unarmableWith: /synchronous[_-]standby[_-]names|\bfsync=off|synchronous[_-]commit=(off|local|remote_write)/,
+  },
   tls: TLS,
 };

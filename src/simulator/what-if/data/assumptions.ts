@@ -1,8 +1,9 @@
-import type { MemberStatus } from '../../../operations/base/data-policy.ts';
+import type { MemberStatus, PolicyStatus } from '../../../operations/base/data-policy.ts';
+import { failoverCondition } from '../../../operations/base/failover.ts';
 import type { StatefulSet } from '../../../operations/base/observed.ts';
 import { databaseOf } from '../../../operations/databases/identify.ts';
 import { DATABASES } from '../../../operations/databases/index.ts';
-import type { DataProfile } from '../../../operations/members/index.ts';
+import { containerFor, type DataProfile } from '../../../operations/members/index.ts';
 import type { Dialect } from '../../database/dialects.ts';
 import type { FailoverBehavior } from '../../database/failover.ts';
 import { durationText } from '../print/panels.ts';
@@ -60,3 +61,30 @@ export function assumedText(
     ...(failover.stepsDown && failover.electAfterMs !== NEVER ? ['the leader switches over on SIGTERM'] : []),
   ].join('; ');
 }
+
+/** Why a database whose DataPolicy turns failover on is known not to be armed. `live` is that policy's real status. */
+export function obstacleToFailover(
+  set: StatefulSet,
+  profile: DataProfile,
+  live: { readonly status: PolicyStatus; readonly now: number } | undefined,
+): string | undefined {
+  if (live !== undefined) {
+    const condition = failoverCondition(live.status, live.now);
+    return condition?.status === 'True' ? undefined : (condition?.message ?? 'no operator has checked it');
+  }
+  const { args = [], command = [] } = containerFor(set, profile) ?? {};
+  const pattern = DATABASES.find((each) => each.profile?.name === profile.name)?.failover?.unarmableWith;
+  const [setting] = pattern?.exec([...command, ...args].join(' ')) ?? [];
+  return setting && `its command line has ${setting}`;
+}
+
+export const assumedPromotions = (profile: DataProfile | undefined, obstacle: string | undefined): string =>
+  [
+    `profile ${profile?.name}`,
+    ...(obstacle === undefined
+      ? [
+          '100 writes per second, acknowledged by the leader and a standby while there is one',
+          "the operator restarts a lost leader on a standby's volume",
+        ]
+      : ['100 writes per second, acknowledged by the leader alone', `no failover, because ${obstacle}`]),
+  ].join('; ');

@@ -4,6 +4,8 @@ import { counted } from '../../../operations/base/text.ts';
 /** Events of a simulated database. */
 export const databaseEvent = reasons({
   LeaderChanged: (p: { leader: string }) => `${p.leader} is the leader`,
+  FailedOver: (p: { from: string; to: string; cause: string }) =>
+    `${p.from} ${p.cause}, so the operator restarts it on the volume of ${p.to}`,
   FormatUpgraded: (p: { format: string }) => `the data is now in format ${p.format}`,
   FormatUnreadable: (p: { member: string; image: string; format: string }) =>
     `${p.member} crashes: ${p.image} cannot read data in format ${p.format}`,

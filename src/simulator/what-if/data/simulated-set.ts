@@ -2,18 +2,22 @@ import { isReady } from '../../../api/shared/pod-state.ts';
 import { outlivesPod } from '../../../operations/base/facts/lasting.ts';
 import type { StatefulSet } from '../../../operations/base/observed.ts';
 import type { Reason } from '../../../operations/base/reason.ts';
+import { namesOf } from '../../../operations/base/text.ts';
 import { containerFor, type DataProfile } from '../../../operations/members/index.ts';
-import type { PolicyStatus } from '../../../operations/policy/index.ts';
+import type { DataPolicy, PolicyStatus } from '../../../operations/policy/index.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { Database } from '../../database/database.ts';
 import { standInDialect, unitsPerWrite } from '../../database/stand-in.ts';
 import type { ContainerFact, JournalEntry } from '../../observe/journal.ts';
 import type { World } from '../../world/world.ts';
 import { CRASHING, NEVER_READY, type PodBehavior, REVISION } from '../pod-behavior.ts';
-import { assumedText, assumptionsFor } from './assumptions.ts';
+import { setOfMember } from '../sets.ts';
+import { assumedPromotions, assumedText, assumptionsFor } from './assumptions.ts';
+import { placedMembers } from './database-sets.ts';
 import { databaseEvent, writesStopped } from './events.ts';
 import { Formats } from './formats.ts';
 import { IsolatedLeader } from './isolated-leader.ts';
+import { Promotions } from './promotions.ts';
 import type { DataEvent, DataReport } from './report.ts';
 import { WriteHistory } from './writes.ts';
 
@@ -22,6 +26,14 @@ interface SimulatedSetOptions {
   readonly profile: DataProfile | undefined;
   /** The known state of a set imported from a live cluster. Undefined for a new set. */
   readonly found: PolicyStatus | undefined;
+  /** Set if the DataPolicy turns failover on. The database may then have further StatefulSets. */
+  readonly failover?:
+    | {
+        readonly obstacle: string | undefined;
+        policy(): DataPolicy | null;
+        sets(): readonly StatefulSet[];
+      }
+    | undefined;
   readonly world: World;
   readonly podBehavior: PodBehavior;
   /** Adds an event to the report. `subject` names the affected object, and defaults to the StatefulSet. */
@@ -49,6 +61,9 @@ export class SimulatedSet {
   readonly #processes = new Map<string, Process>();
   readonly #writes = new WriteHistory();
   readonly #isolated = new IsolatedLeader();
+  readonly #promotions: Promotions | undefined;
+  /** The database's other StatefulSets. */
+  #partners: readonly StatefulSet[] = [];
   #lost = 0;
   #isLossUnknown = false;
 
@@ -73,12 +88,24 @@ export class SimulatedSet {
         versionOf: (member) => this.formats.readBy(this.#processes.get(member)?.image ?? ''),
         isKnown: (member, uid) => this.#pod(member)?.metadata.uid === uid,
         replicas: () => this.replicas,
+        partners: () => namesOf(this.#partners),
         recordEvent: (what, detail) => this.#onDatabaseEvent(what, detail),
         judged: (database) => this.#trackWrites(database),
       },
       failover,
     );
     this.#begin();
+    const members = () => (options.failover?.sets() ?? []).flatMap((each) => placedMembers(world, each, profile));
+    this.#promotions =
+      options.failover && new Promotions({ ...options, ...options.failover, database: this.database, members });
+  }
+
+  #setOf(member: string): StatefulSet {
+    return this.#partners.find(({ metadata }) => metadata.name === setOfMember(member)) ?? this.#o.set;
+  }
+
+  #containerOf(member: string): string {
+    return containerFor(this.#setOf(member), this.#o.profile)?.name ?? '';
   }
 
   get replicas(): number {
@@ -110,14 +137,15 @@ export class SimulatedSet {
   on(entry: JournalEntry): void {
     if (entry.kind === 'started' || entry.kind === 'exited') {
       const { namespace, pod, container, id } = entry.container;
-      if (namespace !== this.#namespace || container !== this.container || !this.database.isMember(pod)) return;
+      if (namespace !== this.#namespace || !this.database.isMember(pod) || container !== this.#containerOf(pod)) return;
       if (entry.kind === 'exited') this.#isolated.exited(entry.container.podUid);
       if (entry.kind === 'started') this.#started(entry.container);
       else if (this.#processes.get(pod)?.id === id) this.#exited(entry.container, entry.why);
     } else if (entry.kind === 'write') {
       const { kind, metadata } = entry.event.entry.value;
       if (metadata.namespace !== this.#namespace) return;
-      if (entry.event.type === 'delete') this.#deleted(kind, metadata.name ?? '');
+      if (kind === 'StatefulSet') this.#partners = this.#o.failover?.sets().slice(1) ?? [];
+      else if (entry.event.type === 'delete') this.#deleted(kind, metadata.name ?? '');
       else if (kind === 'Pod') this.refresh();
     }
   }
@@ -127,7 +155,7 @@ export class SimulatedSet {
     if (pod === null || pod.metadata.uid !== fact.podUid) return;
     const before = this.#processes.get(fact.pod);
     if (before !== undefined) this.#ended(fact.pod, before.podUid);
-    const image: string = pod.spec.containers.find(({ name }: { name: string }) => name === this.container).image;
+    const image: string = pod.spec.containers.find(({ name }: { name: string }) => name === fact.container).image;
     const { format } = this.database.facts(fact.pod);
     if (this.formats.readBy(image) >= format) {
       this.#processes.set(fact.pod, { ...fact, image, wasReady: false });
@@ -136,7 +164,7 @@ export class SimulatedSet {
       const params = { member: fact.pod, image, format: this.formats.nameOf(format) };
       this.#o.record('database', databaseEvent.FormatUnreadable(params), fact.pod);
       this.#o.podBehavior.misbehave({
-        set: `${this.#namespace}/${this.database.set}`,
+        set: `${this.#namespace}/${setOfMember(fact.pod)}`,
         ordinal: Number(fact.pod.split('-').at(-1)),
         of: { revision: pod.metadata.labels?.[REVISION] ?? '' },
         annotations: { ...CRASHING, ...NEVER_READY },
@@ -155,7 +183,11 @@ export class SimulatedSet {
   }
 
   #deleted(kind: string, name: string): void {
-    const { set } = this.#o;
+    if (this.#promotions?.isSwapping) return;
+    for (const set of [this.#o.set, ...this.#partners]) this.#deletedOf(set, kind, name);
+  }
+
+  #deletedOf(set: StatefulSet, kind: string, name: string): void {
     const prefixes = (set.spec.volumeClaimTemplates ?? []).map(({ metadata }) => `${metadata.name}-`);
     const lasts =
       prefixes.length > 0 || set.spec.template.spec.volumes?.some((volume) => outlivesPod(volume.name, set));
@@ -163,7 +195,7 @@ export class SimulatedSet {
     const members = lasts
       ? prefixes.filter((prefix) => name.startsWith(prefix)).map(({ length }) => name.slice(length))
       : [name];
-    for (const member of members.filter(this.database.isMember)) {
+    for (const member of members.filter((each) => setOfMember(each) === set.metadata.name)) {
       this.#ended(member, this.#processes.get(member)?.podUid ?? '');
       this.database.wipe(member);
     }
@@ -190,6 +222,7 @@ export class SimulatedSet {
   #writesAlone(member: string, { podUid, node }: Process): boolean {
     const { database } = this;
     if (database.leader !== member || !database.runsAs(member, podUid) || database.dialect.votes) return false;
+    if (this.#promotions?.isArmed) return false;
     return (
       !database.failover.synchronous ||
       [...this.#processes].some(([name, other]) => name !== member && other.node === node)
@@ -224,9 +257,12 @@ export class SimulatedSet {
 
   report(originMs: number): Omit<DataReport, 'set' | 'policy'> {
     const { database } = this;
-    const { profile, world, found } = this.#o;
+    const { profile, world, found, failover } = this.#o;
     return {
-      assumed: assumedText(profile, database.dialect, database.failover),
+      assumed:
+        failover === undefined
+          ? assumedText(profile, database.dialect, database.failover)
+          : assumedPromotions(profile, failover.obstacle),
       ...this.#writes.spans(originMs, world.clock.monotonic(), found === undefined),
       lostWrites: database.lost,
       lossUnknown: this.#isLossUnknown,

@@ -224,3 +224,56 @@ describe('a partitioned member', () => {
     expect(report).toMatchObject({ outcome: 'as wanted', data: [{ lostWrites: 0, lossUnknown: false }] });
   });
 });
+
+describe('a PostgreSQL whose policy fails it over', () => {
+  const armed = (failover = {}) => ours('DataPolicy', 'db', { failover: { enabled: true, ...failover } });
+  const postgres = (replicas = 3, args: string[] = []) => {
+    const containers = [
+      { name: 'db', image: 'postgres:16', args, volumeMounts: [{ name: 'data', mountPath: '/data' }] },
+    ];
+    return set('db', { replicas, claims: 'standard', podSpec: { containers } });
+  };
+  const stage = stageOf(postgres(), armed());
+  const nodeOf = async (member: string, of = stage) =>
+    (await simulate(of, 'start')).members.find(({ name }) => name === member)!.intervals.at(-1)!.node;
+  const endOf = ({ steps, data }: Report) => ({ unwritable: steps.at(-1)!.unwritable, lost: data![0]!.lostWrites });
+  const DOWN = { unwritable: ['default/db'], lost: 0 };
+
+  it.each(['lose-node', 'partition', 'drain'])("restarts the leader on a standby's volume after %s", async (step) => {
+    const [kept, plain] = await both(stage, `${step} ${await nodeOf('db-0')}`);
+    expect(endOf(kept)).toEqual({ unwritable: [], lost: 0 });
+    expect(kept.data).toMatchObject([{ lossUnknown: false, strandedWrites: 0 }]);
+    expect(kept.data![0]!.stoppedMs).toBeLessThan(20_000);
+    expect(leaders(kept)).toEqual(['db-0', 'db-0']);
+    expect(endOf(plain)).toEqual(DOWN);
+  });
+
+  it('waits for a standby that is lost together with the leader', async () => {
+    const objects = [postgres(), armed()].map((object) => ({ source: 'test.yaml', object }));
+    const twoZones = stageOfManifests(objects, { count: 3, zones: ['a', 'a', 'b'] });
+    const { nodes } = await simulate(twoZones, 'start');
+    const leader = await nodeOf('db-0', twoZones);
+    expect(nodes.find(({ name }) => name === leader)!.zone).toBe('a');
+    const report = await simulate(twoZones, 'lose-zone a then restore-zone a');
+    expect(report.steps.map(({ unwritable }) => unwritable)).toEqual([[], ['default/db'], []]);
+    expect(eventsOf(report, 'database')).toContainEqual(
+      expect.objectContaining({
+        params: expect.objectContaining({ cause: expect.objectContaining({ reason: 'StandbyUnconfirmed' }) }),
+      }),
+    );
+  });
+
+  it('does not fail over if no standby keeps up', async () => {
+    const report = await simulate(stage, `lag db-1,db-2 then lose-node ${await nodeOf('db-0')}`);
+    expect(endOf(report)).toEqual(DOWN);
+    expect(eventsOf(report, 'database').at(-1)).toMatchObject({
+      reason: 'LeaderLost',
+      params: { cause: { reason: 'NotArmed' } },
+    });
+  });
+
+  it('does not fail over with a setting that keeps it from being armed', async () => {
+    const unarmable = stageOf(postgres(3, ['-c', 'synchronous_standby_names=*']), armed());
+    expect(endOf(await simulate(unarmable, `lose-node ${await nodeOf('db-0')}`))).toEqual(DOWN);
+  });
+});

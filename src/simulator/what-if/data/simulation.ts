@@ -11,6 +11,8 @@ import {
 } from '../../../operations/base/data-policy.ts';
 import type { StatefulSet } from '../../../operations/base/observed.ts';
 import type { Reason } from '../../../operations/base/reason.ts';
+import { restartOf } from '../../../operations/databases/day-two.ts';
+import { failover } from '../../../operations/failover/reasons.ts';
 import { type DataProfile, profileFor } from '../../../operations/members/index.ts';
 import { refusalReason } from '../../../operations/policy/index.ts';
 import { PARTITION_MANAGER } from '../../../operations/policy/partition.ts';
@@ -24,11 +26,13 @@ import type { PodBehavior } from '../pod-behavior.ts';
 import type { Scenario } from '../scenario.ts';
 import { POLICIES, setKey, setOfMember, setsOf } from '../sets.ts';
 import type { Stage } from '../stage.ts';
+import { obstacleToFailover } from './assumptions.ts';
+import { setsOfDatabase } from './database-sets.ts';
 import { type Request, requestRefused } from './events.ts';
 import { installPolicy, installProfiles } from './install.ts';
 import type { DataEvent, DataReport } from './report.ts';
 import { SimulatedSet } from './simulated-set.ts';
-import { speaksOfData } from './steps.ts';
+import { simulatedSetOf, speaksOfData } from './steps.ts';
 
 export interface DataOptions {
   readonly stage: Stage;
@@ -82,7 +86,7 @@ export class DataSimulation {
 
   readonly databaseOf: DatabaseOfPod = (namespace, pod) => {
     const key = `${namespace}/${setOfMember(pod)}`;
-    if (!this.#unsimulated.has(key)) return this.sets.get(key)?.database;
+    if (!this.#unsimulated.has(key)) return simulatedSetOf(this.sets, key)?.database;
     const runsAs = (name: string): boolean => {
       const object = this.#world.history.now(`core/pods/${namespace}/${name}`);
       return object !== null && isReady(object);
@@ -137,7 +141,10 @@ export class DataSimulation {
     const key = setKey(object);
     const set = object as unknown as StatefulSet;
     const matching = profileFor(set, this.#profiles);
-    if (matching !== undefined && (matching.verdicts === true || this.#inSeveralSets.has(key)))
+    const policy = this.#failoverPolicyOf(set, matching);
+    // Its members join the database of the leader's StatefulSet.
+    if (policy && namesIn(policy)[0] !== object.metadata.name) return;
+    if (policy === undefined && matching !== undefined && (matching.verdicts === true || this.#inSeveralSets.has(key)))
       this.#unsimulated.add(key);
     const profile = this.#unsimulated.has(key) ? undefined : matching;
     if (!(this.#withPolicy.has(key) && profile !== undefined) && !speaksOfData(this.#o.scenario, object)) return;
@@ -148,10 +155,35 @@ export class DataSimulation {
       { message: says, ...data }: Reason,
       subject = object.metadata.name ?? '',
     ): void => this.#record({ set: key, kind, ...data, subject, says });
+    const failover = policy && this.#failoverOf(policy, set, profile!);
     this.sets.set(
       key,
-      new SimulatedSet({ set, profile, found, world: this.#world, podBehavior: this.#podBehavior, record }),
+      new SimulatedSet({ set, profile, found, failover, world: this.#world, podBehavior: this.#podBehavior, record }),
     );
+  }
+
+  #failoverPolicyOf({ metadata }: StatefulSet, profile: DataProfile | undefined): DataPolicy | undefined {
+    if (restartOf(profile?.name).standbys === undefined) return undefined;
+    const policies: readonly DataPolicy[] = this.#o.stage.data.policies.map(({ object }) => object);
+    return policies.find(
+      (policy) =>
+        policySpec(policy).failsOver &&
+        (policy.metadata.namespace ?? 'default') === metadata.namespace &&
+        namesIn(policy).includes(metadata.name ?? ''),
+    );
+  }
+
+  #failoverOf(policy: DataPolicy, set: StatefulSet, profile: DataProfile) {
+    const { stage, withoutPolicies } = this.#o;
+    const world = this.#world;
+    const live = stage.data.live && { status: policy.status ?? {}, now: world.clock.now() };
+    const paused = policySpec(policy).paused ? failover.PolicyPaused({}).message : undefined;
+    const key = `${POLICIES}${set.metadata.namespace}/${policy.metadata.name}`;
+    return {
+      obstacle: withoutPolicies ? 'it has no DataPolicy' : (paused ?? obstacleToFailover(set, profile, live)),
+      policy: () => world.history.now(key) as DataPolicy | null,
+      sets: () => setsOfDatabase(world, policy, this.#profiles),
+    };
   }
 
   #policyWritten(policy: DataPolicy, before: DataPolicy | undefined): void {
@@ -220,7 +252,7 @@ export class DataSimulation {
   /** Returns a warning for each set whose DataPolicy had no effect, or ran without a simulated database. */
   notes(): readonly string[] {
     return [...this.#withPolicy]
-      .filter((key) => !this.sets.has(key) || this.#unsimulated.has(key))
+      .filter((key) => simulatedSetOf(this.sets, key) === undefined || this.#unsimulated.has(key))
       .map((key) => {
         if (this.#unsimulated.has(key))
           return `the database of ${key} is not simulated, so whether it loses writes is unknown. Its policy assumes that every Ready member is healthy and may stop, and that actions take no time`;

@@ -28,8 +28,17 @@ export const speaksOfData = ({ steps }: Scenario, set?: KubeObject): boolean =>
 
 type SimulatedSets = ReadonlyMap<string, SimulatedSet>;
 
+/** Finds the database that has the members of a StatefulSet. It may have started from another one. */
+export function simulatedSetOf(sets: SimulatedSets, key: string): SimulatedSet | undefined {
+  const [namespace, name] = key.split('/');
+  const spanning = [...sets].find(
+    ([own, { database }]) => own !== key && own.startsWith(`${namespace}/`) && database.isMember(`${name}-0`),
+  );
+  return spanning?.[1] ?? sets.get(key);
+}
+
 function databaseFor(sets: SimulatedSets, set: KubeObject, step: string) {
-  const { database } = sets.get(setKey(set))!;
+  const { database } = simulatedSetOf(sets, setKey(set))!;
   const known = databaseOf(set as unknown as StatefulSet)?.database;
   if (known?.hasLeader === false && database.dialect.image === '')
     throw new WhatIfError(`${step}: ${known.name} has no single leader and log; its data cannot be simulated.`);
