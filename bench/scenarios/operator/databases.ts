@@ -1,6 +1,7 @@
 // The StatefulSets of the scenario, and what their members would report if they were real.
 import { createHash } from 'node:crypto';
 import { END_OF_OUTPUT } from '../../../src/operations/members/transport.ts';
+import { failoverReportOf } from './armed.ts';
 
 export const MEMBERS = 3;
 const DIRECTORY = '/var/lib/postgresql/data';
@@ -33,11 +34,14 @@ export function database(name: string, replicas: number): object {
   };
 }
 
-/** The row of observe.sql. The position advances every minute, so each routine query leads to a status update. */
+/** It advances every minute, so each routine query leads to a status update. */
+const positionNow = (): number => 50_000_000 + Math.floor(performance.now() / 60_000) * 8192;
+
+/** The row of observe.sql. */
 function rowOf(pod: string): object {
   const set = pod.replace(/-\d+$/, '');
   const isLeader = pod === `${set}-0`;
-  const position = 50_000_000 + Math.floor(performance.now() / 60_000) * 8192;
+  const position = positionNow();
   const sender = (ordinal: number) => ({
     application_name: `${set}-${ordinal}`,
     client_addr: null,
@@ -54,9 +58,14 @@ function rowOf(pod: string): object {
   };
 }
 
+function answerTo(pod: string, command: string): string {
+  const usage = `/dev/vdb 1000000 100000 900000 10% ${DIRECTORY}\n`;
+  if (command.includes('REPORT_SQL')) return failoverReportOf(pod, DIRECTORY, positionNow());
+  return command.includes('df -Pk') ? usage + usage : `${JSON.stringify(rowOf(pod))}\n`;
+}
+
 /** What a healthy member prints for a command of the PostgreSQL profile. */
 export function outputOf(pod: string, command: string): string {
-  const usage = `/dev/vdb 1000000 100000 900000 10% ${DIRECTORY}\n`;
-  const output = command.includes('df -Pk') ? usage + usage : `${JSON.stringify(rowOf(pod))}\n`;
+  const output = answerTo(pod, command);
   return command.includes(END_OF_OUTPUT) ? output + END_OF_OUTPUT : output;
 }

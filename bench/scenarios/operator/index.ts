@@ -1,6 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { PODS, STATEFUL_SETS } from '../../../src/client/resources.ts';
 import { DATA_POLICIES, type DataPolicy } from '../../../src/operations/base/data-policy.ts';
+import { failoverCondition } from '../../../src/operations/base/failover.ts';
+import { retry } from '../../../tests/rig/waiting.ts';
 import { percentile, waitFor } from '../../load.ts';
 import type { Figure, Scenario } from '../../scenario.ts';
 import { peakMiB, usage } from '../../server.ts';
@@ -13,6 +15,7 @@ const SETTLE_SECONDS = 30;
 const REVIEWS_PER_SECOND = 10;
 const HANGING = [0, 1, 30];
 const CHANGES = 10;
+const ARMING_MS = 60_000;
 
 async function timed(work: () => Promise<unknown>): Promise<number> {
   const startMs = performance.now();
@@ -34,6 +37,20 @@ async function start(cluster: OperatedCluster, policies: number): Promise<Figure
     { name: 'start, until all are healthy', value: ms / 1000, unit: 's' },
     { name: 'start, CPU', value: usage(cluster.operatorPid).cpuSeconds, unit: 's' },
   ];
+}
+
+/** Fails the scenario unless the operator itself finds that every database can fail over. */
+async function allArmed(cluster: OperatedCluster, policies: number): Promise<Figure[]> {
+  for (let index = 0; index < policies; index++)
+    await retry(
+      `db-${index} can fail over`,
+      async () => {
+        const condition = failoverCondition((await policyOf(cluster, index)).status ?? {}, Date.now());
+        if (condition?.status !== 'True') throw new Error(condition?.message);
+      },
+      ARMING_MS,
+    );
+  return [];
 }
 
 async function idle({ gateway, operatorPid, serverPid }: OperatedCluster): Promise<Figure[]> {
@@ -122,13 +139,19 @@ async function hanging(cluster: OperatedCluster): Promise<Figure[]> {
 
 type Phase = (cluster: OperatedCluster, policies: number) => Promise<Figure[]>;
 
-const scenario = (name: string, policies: number, what: string, phases: readonly Phase[]): Scenario => ({
+const scenario = (
+  name: string,
+  policies: number,
+  what: string,
+  phases: readonly Phase[],
+  isArmed = false,
+): Scenario => ({
   name,
   what: `perdure operator with ${policies} DataPolicies beside ${OTHERS} other StatefulSets: ${what}`,
   args: ['--runtime', 'simulated', '--nodes', '0'],
   async run({ pid }) {
     if (pid === 0) return [];
-    return withOperator(policies, OTHERS, async (cluster) => {
+    return withOperator(policies, OTHERS, isArmed, async (cluster) => {
       const figures: Figure[] = [];
       for (const phase of phases) figures.push(...(await phase(cluster, policies)));
       figures.push({ name: 'peak memory', value: peakMiB(cluster.operatorPid), unit: 'MiB' });
@@ -145,4 +168,5 @@ export const operatorScenarios: readonly Scenario[] = [
     hanging,
   ]),
   scenario('operator-100', 100, 'idle cost', [start, idle]),
+  scenario('operator-100-armed', 100, 'idle cost with failover', [start, allArmed, idle, allArmed], true),
 ];

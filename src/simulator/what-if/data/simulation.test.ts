@@ -14,6 +14,7 @@ import {
   whatIf,
   withMembers,
 } from '../index.ts';
+import { memberName } from '../members.ts';
 import { PodBehavior } from '../pod-behavior.ts';
 import { printHtml } from '../print/index.ts';
 import { set } from '../testing.ts';
@@ -235,7 +236,7 @@ describe('a PostgreSQL whose policy fails it over', () => {
   };
   const stage = stageOf(postgres(), armed());
   const nodeOf = async (member: string, of = stage) =>
-    (await simulate(of, 'start')).members.find(({ name }) => name === member)!.intervals.at(-1)!.node;
+    (await simulate(of, 'start')).members.find((line) => memberName(line) === member)!.intervals.at(-1)!.node;
   const endOf = ({ steps, data }: Report) => ({ unwritable: steps.at(-1)!.unwritable, lost: data![0]!.lostWrites });
   const DOWN = { unwritable: ['default/db'], lost: 0 };
 
