@@ -6,6 +6,7 @@ import { DATA_POLICIES, type DataPolicy, policyFor, setsOf } from '../operations
 import { isOwnedBy } from '../operations/base/facts/owner.ts';
 import type { MemberFacts, SetDataFacts } from '../operations/base/member-facts.ts';
 import { NOTHING_OBSERVED, type Pod, type StatefulSet } from '../operations/base/observed.ts';
+import { standbyOf } from '../operations/base/standby-set.ts';
 import { listed } from '../operations/base/text.ts';
 import type { Session } from '../operations/databases/driver.ts';
 import {
@@ -135,7 +136,9 @@ export class Database {
 
   /** The database's StatefulSets, with the chosen one first. */
   get sets(): readonly StatefulSet[] {
-    return this.#names.flatMap((name) => this.#sets.get(this.namespace, name) ?? []);
+    // The operator creates the standbys of a single server only once that server runs.
+    const standbys = this.#sets.list().filter((set) => this.#names.includes(standbyOf(set) ?? ''));
+    return [...new Set([...this.#names.flatMap((name) => this.#sets.get(this.namespace, name) ?? []), ...standbys])];
   }
 
   /** `sets`, plus all other StatefulSets with a profile, because the database may depend on them (e.g. Sentinels). */

@@ -32,7 +32,7 @@ export function server({ image, port, command, args, env = {} }) {
   ];
 }
 
-const postgres = (...settings) =>
+export const postgres = (...settings) =>
   server({
     ...{ image: 'postgres:15', port: 5432, args: ['-clisten_addresses=*', ...settings.map((each) => `-c${each}`)] },
     env: { PGDATA: '/data/pg', POSTGRES_PASSWORD: 'secret', POSTGRES_INITDB_ARGS: '--no-sync' },

@@ -1,4 +1,5 @@
 import { isReady } from '../../api/shared/pod-state.ts';
+import { standbyOf } from '../../operations/base/standby-set.ts';
 import { explainWithChecks } from '../../operations/check/findings.ts';
 import type { Chain, Subject } from '../../operations/why/index.ts';
 import type { KubeObject } from '../../schema/object.ts';
@@ -36,7 +37,8 @@ export function resolveSet(world: World, named: string | undefined): KubeObject 
   const sets = setsOf(world);
   const names = sets.map(setKey).join(', ');
   if (sets.length === 0) throw new WhatIfError('this step needs a StatefulSet, and there is none.');
-  const found = named === undefined ? sets : sets.filter((set) => setKey(set) === named || set.metadata.name === named);
+  const own = sets.filter((set) => standbyOf(set) === undefined);
+  const found = named === undefined ? own : sets.filter((set) => setKey(set) === named || set.metadata.name === named);
   if (found.length === 1) return found[0]!;
   if (named === undefined || found.length > 1)
     throw new WhatIfError(`several StatefulSets match. Select one with set=NAMESPACE/NAME: ${names}.`);

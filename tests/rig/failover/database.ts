@@ -9,6 +9,7 @@ import { packageDirectory } from '../../../src/cluster/package-directory.ts';
 import { DATA_POLICIES, type DataPolicy, type PolicyStatus } from '../../../src/operations/base/data-policy.ts';
 import { failoverCondition } from '../../../src/operations/base/failover.ts';
 import type { Pod } from '../../../src/operations/base/observed.ts';
+import { listKeptVolumes, releaseVolumes } from '../../../src/operations/index.ts';
 import type { KubeObject } from '../../../src/schema/object.ts';
 import { apply, manifestsOf } from '../../../src/testing/apply.ts';
 import { start, stdoutOf } from '../process.ts';
@@ -43,6 +44,9 @@ function objectsIn(namespace: string, size: string, podAnnotations: object): rea
   };
   const [container] = spec.template.spec.containers;
   container.args = container.args.filter((word: string) => !word.includes('synchronous_standby_names'));
+  // With many databases, a process for each probe would take most of the host's CPU time.
+  for (const probe of [container.readinessProbe, container.livenessProbe])
+    Object.assign(probe, { exec: undefined, tcpSocket: { port: 5432 } });
   const service = { selector: { 'statefulset.kubernetes.io/pod-name': LEADER }, ports: [{ port: 5432 }] };
   return [
     { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } },
@@ -151,8 +155,10 @@ export class ArmedDatabase {
   }
 
   async releaseKeptVolumes(): Promise<void> {
-    const { kept } = JSON.parse(await this.perdure('volumes', 'kept', '-o', 'json'));
-    for (const { name } of kept) await this.perdure('volumes', 'release', name, '--accept', 'only-copy');
+    const { namespace } = this;
+    const context = { client: this.#cluster.client };
+    for (const { name } of await listKeptVolumes({ namespace }, context))
+      await releaseVolumes({ namespace, name, accept: ['only-copy'] }, context);
   }
 
   stop(): void {

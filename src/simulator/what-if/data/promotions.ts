@@ -3,7 +3,9 @@
 import { sleep } from '../../../base/clock.ts';
 import { parseTime, rfc3339 } from '../../../base/time.ts';
 import { type Context, contextOf, type OperationContext } from '../../../operations/base/context.ts';
-import type { DataPolicy } from '../../../operations/base/data-policy.ts';
+import { addStandbys } from './database-sets.ts';
+import type { DataProfile } from '../../../operations/members/index.ts';
+import { type DataPolicy, policySpec } from '../../../operations/base/data-policy.ts';
 import { isCordoned, ZONE_LABEL } from '../../../operations/base/facts/node-facts.ts';
 import { conditionOf } from '../../../operations/base/facts/pod-facts.ts';
 import { type FailoverStatus, failoverCondition } from '../../../operations/base/failover.ts';
@@ -30,6 +32,7 @@ type Trouble = 'unreachable' | 'unschedulable';
 interface PromotionsOptions {
   readonly world: World;
   readonly database: Database;
+  readonly profile: DataProfile | undefined;
   /** Why the real database could not be armed, if that is known. */
   readonly obstacle: string | undefined;
   /** Null once the policy is gone. */
@@ -128,9 +131,11 @@ export class Promotions {
   }
 
   async #arm(policy: DataPolicy, leader: PlacedMember, others: readonly PlacedMember[]): Promise<void> {
-    const { obstacle } = this.#o;
+    const { obstacle, world, profile } = this.#o;
     this.#trouble = undefined;
     if (obstacle !== undefined) return;
+    const { standbys: wanted } = policySpec(policy);
+    if (wanted > 0 && others.length === 0) await addStandbys(world, leader, profile!, wanted);
     const { fit, whyNone } = await this.#judge(leader, others);
     const remote = fit.filter((each) => zoneOf(each) !== zoneOf(leader));
     const chosen = remote.length >= 2 ? remote : fit;

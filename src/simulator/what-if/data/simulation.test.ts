@@ -229,8 +229,9 @@ describe('a partitioned member', () => {
 describe('a PostgreSQL whose policy fails it over', () => {
   const armed = (failover = {}) => ours('DataPolicy', 'db', { failover: { enabled: true, ...failover } });
   const postgres = (replicas = 3, args: string[] = []) => {
+    const env = replicas > 1 ? [{ name: 'PRIMARY_HOST', value: 'db-0.db' }] : [];
     const containers = [
-      { name: 'db', image: 'postgres:16', args, volumeMounts: [{ name: 'data', mountPath: '/data' }] },
+      { name: 'db', image: 'postgres:16', args, env, volumeMounts: [{ name: 'data', mountPath: '/data' }] },
     ];
     return set('db', { replicas, claims: 'standard', podSpec: { containers } });
   };
@@ -247,6 +248,16 @@ describe('a PostgreSQL whose policy fails it over', () => {
     expect(kept.data![0]!.stoppedMs).toBeLessThan(20_000);
     expect(leaders(kept)).toEqual(['db-0', 'db-0']);
     expect(endOf(plain)).toEqual(DOWN);
+  });
+
+  it('runs the standbys of a single server, and fails over to one', async () => {
+    const single = stageOf(postgres(1), armed({ standbys: 2 }));
+    const node = await nodeOf('db-0', single);
+    const report = await simulate(single, `roll postgres:16.1 then lose-node ${node} then restore-node ${node}`);
+    expect(report.members.map(memberName)).toEqual(['db-0', 'db-standby-0', 'db-standby-1']);
+    expect(report.steps.flatMap(({ unwritable }) => unwritable)).toEqual([]);
+    expect(reasonsOf(report, 'database')).toContain('FailedOver');
+    expect(report.outcome).toBe('as wanted');
   });
 
   it('waits for a standby that is lost together with the leader', async () => {

@@ -10,6 +10,7 @@ import {
   withoutOverrideHint,
 } from '../../../operations/base/data-policy.ts';
 import type { StatefulSet } from '../../../operations/base/observed.ts';
+import { standbyOf } from '../../../operations/base/standby-set.ts';
 import type { Reason } from '../../../operations/base/reason.ts';
 import { restartOf } from '../../../operations/databases/day-two.ts';
 import { failover } from '../../../operations/failover/reasons.ts';
@@ -143,7 +144,7 @@ export class DataSimulation {
     const matching = profileFor(set, this.#profiles);
     const policy = this.#failoverPolicyOf(set, matching);
     // Its members join the database of the leader's StatefulSet.
-    if (policy && namesIn(policy)[0] !== object.metadata.name) return;
+    if (standbyOf(object) !== undefined || (policy && namesIn(policy)[0] !== object.metadata.name)) return;
     if (policy === undefined && matching !== undefined && (matching.verdicts === true || this.#inSeveralSets.has(key)))
       this.#unsimulated.add(key);
     const profile = this.#unsimulated.has(key) ? undefined : matching;
