@@ -25,6 +25,7 @@ export const WEAK = reasons({
   ClientsUnserved: (p: { nodes: readonly string[] }) => `no write from ${listed(p.nodes)} is acknowledged`,
   ShardUnwritable: (p: { member: string; error: string }) => `the shard of ${p.member} accepts no writes: ${p.error}`,
   CannotFailOver: (p: { code: string | undefined; why: string }) => `it cannot fail over: ${p.why}`,
+  StandbysMissing: (p: { code: string; why: string }) => `its standbys are not ready: ${p.why}`,
   QueryFailed: (p: { error: string }) => `the members cannot be queried: ${p.error}`,
   SetUpFailed: (p: { error: string }) => `the workload cannot be set up: ${p.error}`,
 });

@@ -1,14 +1,15 @@
 // The StatefulSets and members of a database that its DataPolicy fails over.
+
+import { targetOf } from '../../../client/target-of.ts';
 import { type DataPolicy, setsOf as namesIn } from '../../../operations/base/data-policy.ts';
 import { claimNames } from '../../../operations/base/facts/pod-facts.ts';
 import type { Node, PersistentVolumeClaim, Pod, StatefulSet } from '../../../operations/base/observed.ts';
-import type { PlacedMember } from '../../../operations/failover/database.ts';
-import { containerFor, type DataProfile, discoverPartners } from '../../../operations/members/index.ts';
-import type { World } from '../../world/world.ts';
-import { targetOf } from '../../../client/target-of.ts';
 import { standbySetName } from '../../../operations/base/standby-set.ts';
 import { restartOf } from '../../../operations/databases/day-two.ts';
+import type { PlacedMember } from '../../../operations/failover/database.ts';
 import { standbySetFor } from '../../../operations/failover/standby-set/stateful-set.ts';
+import { containerFor, type DataProfile, discoverPartners } from '../../../operations/members/index.ts';
+import type { World } from '../../world/world.ts';
 import { apply } from '../manifests.ts';
 import { setsOf } from '../sets.ts';
 import { standInsFor } from '../stand-ins.ts';
@@ -55,5 +56,6 @@ export async function addStandbys(world: World, leader: PlacedMember, profile: D
   const built = standbySetFor(original, driver, { replicas, address: '192.0.2.1', place });
   const object = { ...built, metadata: { ...built.metadata, namespace } };
   const secrets = standInsFor([object]).objects.filter(({ metadata }) => metadata.name === password.name);
-  for (const each of [...secrets, object]) await apply(world, targetOf(each)!, { source: 'the standbys', object: each });
+  for (const each of [...secrets, object])
+    await apply(world, targetOf(each)!, { source: 'the standbys', object: each });
 }

@@ -2,10 +2,9 @@
 // knows, records them in the DataPolicy's status, and moves the volumes.
 import { sleep } from '../../../base/clock.ts';
 import { parseTime, rfc3339 } from '../../../base/time.ts';
+import { CONFIG_MAPS } from '../../../client/resources.ts';
 import { type Context, contextOf, type OperationContext } from '../../../operations/base/context.ts';
-import { addStandbys } from './database-sets.ts';
-import type { DataProfile } from '../../../operations/members/index.ts';
-import { type DataPolicy, policySpec } from '../../../operations/base/data-policy.ts';
+import { type DataPolicy, type PolicyStatus, policySpec } from '../../../operations/base/data-policy.ts';
 import { isCordoned, ZONE_LABEL } from '../../../operations/base/facts/node-facts.ts';
 import { conditionOf } from '../../../operations/base/facts/pod-facts.ts';
 import { type FailoverStatus, failoverCondition } from '../../../operations/base/failover.ts';
@@ -17,9 +16,12 @@ import { TROUBLES } from '../../../operations/failover/notice.ts';
 import { whyCannotSucceed } from '../../../operations/failover/placement.ts';
 import { failover, unfit } from '../../../operations/failover/reasons.ts';
 import { updateStatus, withVerdict } from '../../../operations/failover/record.ts';
+import type { DataProfile } from '../../../operations/members/index.ts';
 import { currentHolds } from '../../../operations/policy/held-evictions.ts';
+import { notFound } from '../../../schema/status.ts';
 import type { Database } from '../../database/database.ts';
 import type { World } from '../../world/world.ts';
+import { addStandbys } from './database-sets.ts';
 import { databaseEvent } from './events.ts';
 import type { DataEvent } from './report.ts';
 import { swapVolumes } from './volume-swap.ts';
@@ -33,6 +35,8 @@ interface PromotionsOptions {
   readonly world: World;
   readonly database: Database;
   readonly profile: DataProfile | undefined;
+  /** Undefined unless the database was read from a live cluster. */
+  readonly found: PolicyStatus | undefined;
   /** Why the real database could not be armed, if that is known. */
   readonly obstacle: string | undefined;
   /** Null once the policy is gone. */
@@ -47,6 +51,14 @@ const zoneOf = ({ node }: PlacedMember): string | undefined => node?.metadata.la
 function directoryOf({ pod, container }: PlacedMember): string {
   const volume = pod?.spec.volumes?.find(({ persistentVolumeClaim }) => persistentVolumeClaim !== undefined);
   return container?.volumeMounts?.find(({ name }) => name === volume?.name)?.mountPath ?? '/';
+}
+
+/** The copies of a live cluster's ConfigMaps are empty, which must not count as a sign that no script clones the leader. */
+function withoutConfigMaps(context: Context): Context {
+  const { client } = context;
+  const get: typeof client.get = (target, name) =>
+    target.resource === CONFIG_MAPS.resource ? Promise.reject(notFound(target, name)) : client.get(target, name);
+  return { ...context, client: { ...({ list: client.list.bind(client) } as typeof client), get } };
 }
 
 export class Promotions {
@@ -115,14 +127,15 @@ export class Promotions {
 
   /** Those of the standbys that could take over, and why the others cannot. */
   async #judge(leader: PlacedMember, standbys: readonly PlacedMember[]) {
-    const { database } = this.#o;
+    const { database, found } = this.#o;
     const leaderDirectory = database.runs(leader.name) ? directoryOf(leader) : undefined;
+    const context = found === undefined ? this.#context : withoutConfigMaps(this.#context);
     const fit: PlacedMember[] = [];
     const causes: Reason[] = [];
     for (const standby of standbys) {
       const directories = { leader: leaderDirectory, standby: directoryOf(standby) };
       const cause = database.followers().includes(standby.name)
-        ? await whyCannotSucceed(this.#context, leader, standby, directories)
+        ? await whyCannotSucceed(context, leader, standby, directories)
         : unfit.NotFollowing({});
       if (cause === null) fit.push(standby);
       else causes.push(failover.MemberUnfit({ member: standby.name, cause }));

@@ -10,8 +10,8 @@ import {
   withoutOverrideHint,
 } from '../../../operations/base/data-policy.ts';
 import type { StatefulSet } from '../../../operations/base/observed.ts';
-import { standbyOf } from '../../../operations/base/standby-set.ts';
 import type { Reason } from '../../../operations/base/reason.ts';
+import { standbyOf } from '../../../operations/base/standby-set.ts';
 import { restartOf } from '../../../operations/databases/day-two.ts';
 import { failover } from '../../../operations/failover/reasons.ts';
 import { type DataProfile, profileFor } from '../../../operations/members/index.ts';
