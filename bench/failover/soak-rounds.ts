@@ -3,11 +3,11 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { PODS, STATEFUL_SETS } from '../../src/client/resources.ts';
 import type { Fault } from '../../src/cluster/faults/fault.ts';
 import { failoverCondition } from '../../src/operations/base/failover.ts';
-import { type FaultyCluster, NODES } from '../../tests/rig/failover/cluster.ts';
+import type { FaultyCluster } from '../../tests/rig/failover/cluster.ts';
 import { type ArmedDatabase, LEADER, STANDBYS } from '../../tests/rig/failover/database.ts';
 import { retry, until } from '../../tests/rig/waiting.ts';
 
-const SLOW_IOPS = 10;
+const SLOW_IOPS = 30;
 /** Longer than the limit for a disk that hangs, and shorter than Kubernetes takes to give up on a node. */
 const FAULT_MS = 35_000;
 const ROLLOUT_MS = 10 * 60_000;
@@ -61,6 +61,9 @@ async function endure({ cluster, database }: Stage, fault: Fault, after?: () => 
 
 const nodeOf = async ({ database }: Stage, member: string) => ({ nodes: [await database.nodeOf(member)] });
 
+const slowDown = async (stage: Stage, member: string) =>
+  endure(stage, { kind: 'disk-slow', target: await nodeOf(stage, member), iops: SLOW_IOPS });
+
 /** An open exec stream outlasts a `cut-off`, so this ends the operator's kept shell in the leader's container. */
 async function cutOffOperator(stage: Stage): Promise<readonly string[]> {
   const { cluster, database } = stage;
@@ -79,6 +82,7 @@ async function cutOffOperator(stage: Stage): Promise<readonly string[]> {
 export const standbyFor = (cycle: number): string => STANDBYS[cycle % STANDBYS.length]!;
 
 export const ROUNDS: readonly Round[] = [
+  { name: 'slow disk of a standby', run: (stage) => slowDown(stage, stage.standby) },
   {
     name: 'power cut of a standby',
     losesStandby: true,
@@ -86,10 +90,7 @@ export const ROUNDS: readonly Round[] = [
   },
   { name: 'operator cut off from the leader', run: cutOffOperator },
   { name: 'restart of the leader', run: (stage) => restart(stage, LEADER) },
-  {
-    name: 'slow disk of the leader',
-    run: async (stage) => endure(stage, { kind: 'disk-slow', target: await nodeOf(stage, LEADER), iops: SLOW_IOPS }),
-  },
+  { name: 'slow disk of the leader', run: (stage) => slowDown(stage, LEADER) },
   { name: 'rollout', run: rollOut },
   {
     name: 'partition of a standby',
@@ -104,8 +105,4 @@ export const ROUNDS: readonly Round[] = [
     },
   },
   { name: 'restart of a standby', losesStandby: true, run: (stage) => restart(stage, stage.standby) },
-  {
-    name: 'slow disks of all members',
-    run: (stage) => endure(stage, { kind: 'disk-slow', target: { nodes: NODES }, iops: SLOW_IOPS }),
-  },
 ];

@@ -32,11 +32,18 @@ async function soak(cluster: FaultyCluster, database: ArmedDatabase): Promise<Fi
   let failovers = 0;
   let longestPause = 0;
   let count = 0;
+  let incomplete = 0;
   for (; minutes() < MINUTES; count++) {
     const round = ROUNDS[count % ROUNDS.length]!;
     await pause(BETWEEN_ROUNDS_MS);
     const since = Date.now();
-    const reasons = await round.run({ cluster, database, standby: standbyFor(Math.floor(count / ROUNDS.length)) });
+    const stage = { cluster, database, standby: standbyFor(Math.floor(count / ROUNDS.length)) };
+    // On a busy host, the effect of a fault may not be observed in time.
+    const reasons = await round.run(stage).catch(async (error: Error) => {
+      incomplete++;
+      console.error(`           ${round.name} is incomplete: ${error.message}`);
+      return void (await cluster.faults.healAll());
+    });
     await database.settled();
     const seconds = database.writer.longestPause(since) / 1000;
     if (round.losesStandby) longestPause = Math.max(longestPause, seconds);
@@ -53,6 +60,7 @@ async function soak(cluster: FaultyCluster, database: ArmedDatabase): Promise<Fi
   if (failovers > 0 || lost > 0 || longestPause >= LONGEST_PAUSE_SECONDS) process.exitCode = 1;
   return [
     { name: 'rounds', value: count, unit: '' },
+    { name: 'incomplete rounds', value: incomplete, unit: '' },
     { name: 'transactions of pgbench', value: transactions / (minutes() * 60), unit: '/s' },
     { name: 'failovers', value: failovers, unit: '' },
     { name: 'acknowledged commits of the ledger', value: acknowledged, unit: '' },

@@ -64,7 +64,10 @@ export class FaultyCluster {
   async remove(): Promise<void> {
     await this.faults.healAll().catch(() => {});
     this.disconnect();
-    await this.perdure(['reset', '--yes']);
-    rmSync(this.directory.path, { recursive: true, force: true });
+    // An error here must not hide the one that ended the run.
+    await this.perdure(['reset', '--yes']).then(
+      () => rmSync(this.directory.path, { recursive: true, force: true }),
+      (error: Error) => console.error(error.message),
+    );
   }
 }
