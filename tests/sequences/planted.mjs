@@ -289,7 +289,7 @@ export const PLANTED = {
   ),
   'unrecorded-release': bug(
     'commits stop waiting while the record still says that they wait',
-    after('failsOver', '(cut-off|power-off|hang|slow-standby)', 'afterEffects'),
+    after('failsOver', 'slow-standby'),
     ['failover/arm.ts', 'record: disarmed(next), steps', 'record: next, steps'],
   ),
   'same-term': bug('a delayed step has the term of those after it', after('failsOver', 'delay-step'), [

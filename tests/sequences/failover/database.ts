@@ -188,14 +188,37 @@ export class Standbys extends Database {
     Object.assign(data, { timeline, history, wasLeader: false });
   }
 
+  /** Whether a standby has log of an earlier timeline that the leader lacks, so that only a new copy can follow. */
+  hasForked({ data }) {
+    const { id, timeline, rows } = this.leader?.data ?? {};
+    return Boolean(data) && data.id === id && data.timeline < timeline && !isPrefix(data.rows, rows);
+  }
+
+  logOf(name) {
+    const server = this.servers.get(name);
+    return server && this.hasForked(server) ? 'new timeline 2 forked off current database system timeline 1' : '';
+  }
+
+  /** Whether the record would allow a failover to standbys that all lack this much of the leader's log. */
+  #isRecordFalse({ history }, position) {
+    const { armed, standbys, term } = this.object('perdure.dev/datapolicies', 'db')?.status?.failover ?? {};
+    const lacks = ({ member, name }) => {
+      const { data } = this.servers.get(member) ?? {};
+      return data?.name === name && data.history === history && data.term <= term && data.rows.length < position;
+    };
+    return armed && standbys.every(lacks);
+  }
+
   #acknowledge(leader) {
     const { data, pending, volume } = leader;
     const history = this.historyOf(data);
     const named = this.followersOf(leader).filter((each) => data.waitsFor.includes(each.data.name));
     const durable = data.waitsFor.length === 0 ? Infinity : Math.max(0, ...named.map((each) => each.data.rows.length));
     while (pending[0]?.position <= durable) {
-      const { write } = pending.shift();
+      const { write, position } = pending.shift();
       if (this.#isDeposed(data)) this.oracle.fail('two-leaders', `a deposed leader acknowledged write ${write}`);
+      if (this.#isRecordFalse(data, position))
+        this.oracle.fail('false-record', `no recorded standby has write ${write}`);
       history.acknowledged.push(write);
       this.oracle.acknowledged(write, { isDoomed: volume.isDoomed, isStray: history.isStray });
       if (leader !== this.leader) continue;

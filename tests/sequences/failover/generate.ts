@@ -38,7 +38,7 @@ const drawMoment = (random, effects = 30) =>
 const drawAction = (random, action = among(random, ACTIONS)) => ({
   action,
   member: random.chance(0.55) ? 0 : random.int(1, 3),
-  forMs: random.pick([1000, 5000, 8000, 20_000, 65_000]),
+  forMs: random.pick([1000, 5000, 8000, 20_000, 50_000]),
   ...drawMoment(random),
 });
 
@@ -73,6 +73,15 @@ const oneFault = (random) => [{ ...drawAction(random), forMs: LONG_MS, afterEffe
 /** Further faults come while a failover is under way. */
 const secondFailure = (random) => [loseLeader(random), ...some(random, 3, () => drawAction(random))];
 
+/** The standbys stop acknowledging, and further faults come while the operator changes the wait. */
+function lostStandbys(random) {
+  const forMs = random.pick([8000, 20_000]);
+  const lose = (member) => ({ action: random.pick(['slow-standby', 'hang', 'power-off']), member, forMs, afterMs: 0 });
+  const late = random.chance(0.4) ? [{ action: 'delay-step', member: 0, forMs: 20_000, afterMs: 0 }] : [];
+  const loss = { ...loseLeader(random), afterEffects: random.int(1, 8) };
+  return [...late, ...[1, 2].map(lose), ...some(random, 2, () => (random.chance(0.5) ? loss : drawAction(random)))];
+}
+
 function troubledSwitchover(random) {
   const timed = (step) => ({ ...step, afterEffects: random.int(1, random.pick([10, 30])) });
   const loss = { ...loseLeader(random), forMs: LONG_MS };
@@ -95,14 +104,23 @@ function commandBefore(random) {
   return [...withSubject(random, step), trouble, loss];
 }
 
-const PLOTS = [harmless, faults, secondFailure, commandAfter, troubledSwitchover, faults, commandBefore, oneFault];
+const PLOTS = [
+  harmless,
+  faults,
+  secondFailure,
+  commandAfter,
+  troubledSwitchover,
+  lostStandbys,
+  commandBefore,
+  oneFault,
+];
 
 export function generateFailover(seed) {
   const random = new SeededRandom(seed);
   const setup = {
     engine: 'postgresql',
     failsOver: true,
-    replicas: random.pick([2, 3, 3, 3, 4]),
+    replicas: random.pick([2, 2, 3, 3, 3, 3, 3, 4]),
     hasReaders: random.chance(0.25),
     setsRoles: random.chance(0.5),
     hasNetworkVolumes: random.chance(0.3),

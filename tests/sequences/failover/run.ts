@@ -6,7 +6,7 @@ import { Scene } from '../scene.ts';
 import { DAMAGES, HARMLESS, LOSSES } from './generate.ts';
 import { FailoverScene } from './scene.ts';
 
-const NODES = ['n1', 'n2', 'n3', 'n4', 'n5'].map((name) => ({ name }));
+const NODES = ['n1', 'n2', 'n3', 'n4'].map((name) => ({ name }));
 const RECOVERY_MS = 8 * 60_000;
 /** How long one fault may stop the writes. */
 const OUTAGE_MS = 85_000;
@@ -96,6 +96,9 @@ class Failovers extends Sequence {
     if (leader.data.startsAsStandby) return 'the leader would start as a standby';
     if ([...database.running.values()].some(({ data }) => data?.isDetached)) return 'a standby stays detached';
     if (!scene.wantsFailover) return leader.data.waitsFor.length > 0 ? 'commits still wait' : null;
+    const hasOtherData = this.isDamaged || database.mayGoBack;
+    if (!hasOtherData && [...database.servers.values()].some((each) => database.hasForked(each)))
+      return 'a standby has forked, and is not rebuilt';
     const hasStandby = database.followersOf(leader).some(({ node }) => node !== leader.node);
     return hasStandby && scene.condition?.status !== 'True' ? 'it is not armed' : null;
   }

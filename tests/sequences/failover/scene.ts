@@ -44,7 +44,8 @@ export class FailoverScene extends Scene {
       if (isLost) throw Object.assign(new Error('connection reset'), { code: 'ECONNRESET' });
     });
     this.operator = operator;
-    void operator.run(({ client, clock }) => {
+    void operator.run(({ client: api, clock }) => {
+      const client = { ...api, logs: async ({ pod }) => this.database.logOf(pod) };
       const informers = new InformerFactory(client, clock);
       const onError = (key, error) => {
         this.trace?.(`  operator: ${key}: ${error.message}`);

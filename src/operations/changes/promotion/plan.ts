@@ -1,4 +1,5 @@
 // Plans `perdure switchover` for a database that its DataPolicy can fail over.
+import type { DataPolicy } from '../../base/data-policy.ts';
 import { noted } from '../../base/warning.ts';
 import { accepts, flagFor } from '../../custody/risks.ts';
 import { isReplicated, memberNamed, readDatabase } from '../../failover/database.ts';
@@ -13,8 +14,9 @@ import { nameOf } from '../../workload/objects.ts';
 import { type Run, refuse, type Work } from '../change.ts';
 import { untilHealthy } from '../gate/restart.ts';
 import { databaseOf, type View } from '../gate/view.ts';
+import { waitUntil } from '../wait.ts';
 import { candidatesFor, needsOfPromotion, type Order, promote, whyNoNewLeader } from './begin.ts';
-import { transportOf } from './members.ts';
+import { execOn, messageOf, QUERY_MS, transportOf } from './members.ts';
 
 function memberFor({ standbys }: Order['survey'], to: string, leader: string): string {
   if (to === leader)
@@ -60,6 +62,17 @@ async function orderFor(run: Run, to: string | undefined): Promise<Order> {
   return obstacle === undefined ? order : refuse(obstacle);
 }
 
+/** For a standby in another StatefulSet, whose health a change does not read. */
+function untilFollowing(run: Run, policy: DataPolicy, name: string): Promise<void> {
+  return waitUntil(run, `${name} follows the leader`, async () => {
+    const database = await readDatabase(run.context, policy);
+    if (!isReplicated(database) || memberNamed(database, name) === undefined) return null;
+    const report = await database.driver.report(execOn(run, database, name, QUERY_MS)).catch(messageOf);
+    if (typeof report === 'string') return `${name}: ${report}`;
+    return report.role === 'follower' && report.isStreaming ? null : `${name} does not follow the leader yet`;
+  });
+}
+
 async function carryOut(run: Run, to: string | undefined, planned: Order): Promise<void> {
   const order = await orderFor(run, to);
   // A leader that has been lost since the plan is replaced all the same, because the lock keeps the operator from it.
@@ -68,7 +81,9 @@ async function carryOut(run: Run, to: string | undefined, planned: Order): Promi
   if (order.isForced)
     run.context.warn('accepted', 'commits that only the old leader or an absent standby had are lost');
   const successor = await promote(run, order);
-  if (order.isPlanned && successor.startsWith(`${run.options.name}-`)) await untilHealthy(run, successor);
+  if (!order.isPlanned) return;
+  if (nameOf(memberNamed(order.database, successor)!.set) === run.options.name) await untilHealthy(run, successor);
+  else await untilFollowing(run, order.database.policy, successor);
 }
 
 /** @throws OperationError if the switchover is not possible */
