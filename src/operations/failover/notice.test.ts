@@ -73,3 +73,7 @@ it.each([
 ])('progress with %s: %s', (_, expected, surveyAt) => {
   expect(loss(surveyAt)).toBe(expected);
 });
+
+it('does not take its own pause for a hang of the leader', () => {
+  expect(suspicionAfter(undefined, survey(leader('hung')), RECORD, { began: 0, now: 60_000 })?.isLost).toBe(false);
+});

@@ -21,6 +21,8 @@ export type Trouble = keyof typeof TROUBLES;
 
 /** As long as a standby's attempt to reach the leader takes. */
 const SILENT_MS = 1900;
+/** A survey that takes longer shows only that the operator itself was held up. */
+const LONGEST_SURVEY_MS = 10_000;
 const CRASH_LOOP_RESTARTS = 2;
 
 export interface Suspicion {
@@ -99,7 +101,7 @@ export function suspicionAfter(
   const positions = members.map((each) => each?.report?.position).join();
   const isStarting = trouble === 'down' && survey.standbys.some((each) => standbyReportOf(each)?.leader === 'starting');
   const isUnchanged = !isStarting && earlier?.positions === positions && earlier.trouble === trouble;
-  const since = isUnchanged ? earlier.since : began;
+  const since = isUnchanged ? earlier.since : Math.max(began, now - LONGEST_SURVEY_MS);
   // A survey may read the leader before its standbys. Only the next one shows that it had less than they did.
   const isConfirmed = isUnchanged || trouble !== 'behind';
   return { trouble, since, isLost: isConfirmed && now - since >= TROUBLES[trouble].afterMs, restarts, positions };
