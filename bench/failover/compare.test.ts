@@ -2,9 +2,9 @@
 import { spawn } from 'node:child_process';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { Armed, Contender, FAULTS } from '../../tests/rig/bed/failover.ts';
+import type { Rival } from '../../tests/rig/bed/rivals.ts';
 import { run } from '../../tests/rig/process.ts';
 import { retry, until } from '../../tests/rig/waiting.ts';
-import type { Rival } from './rivals.ts';
 
 const ROUNDS = Number(process.env.PERDURE_ROUNDS ?? 10);
 const LOADS = (process.env.PERDURE_LOADS ?? 'idle,pgbench').split(',');
@@ -27,7 +27,7 @@ describe.skipIf(!process.env.PERDURE_BED_STATE)('failover beside its rivals', { 
   beforeAll(async () => {
     // These modules fail without a bed.
     const bed = await import('../../tests/rig/bed/failover.ts');
-    const { CloudNativePg, Patroni } = await import('./rivals.ts');
+    const { CloudNativePg, Patroni } = await import('../../tests/rig/bed/rivals.ts');
     faults = bed.FAULTS;
     ours = new bed.Armed('perdure-db');
     rivals = [new Patroni('patroni'), new CloudNativePg('cloudnativepg')];

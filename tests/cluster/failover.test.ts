@@ -98,7 +98,9 @@ describe('failover', { timeout: 15 * 60_000 }, () => {
       await Promise.all([node, other].map(FAULTS.partition.begin));
       const isReported = async () => (await db.status()).conditions.some(({ reason }) => reason === 'LeaderLost');
       await until('the operator reports it', isReported);
-      const why = await run(process.env.PERDURE, 'why', 'sts/postgres', '-n', db.namespace).catch((error) => error.stdout ?? error.message);
+      const why = await run(process.env.PERDURE, 'why', 'sts/postgres', '-n', db.namespace).catch(
+        (error) => error.stdout ?? error.message,
+      );
       expect(why).toContain('--accept lost-commits');
       expect(await phase()).toBeUndefined();
       await FAULTS.partition.end(other);
@@ -148,7 +150,12 @@ describe('failover', { timeout: 15 * 60_000 }, () => {
     };
     expect(await survives('rollout', rollOut)).toBe(0);
     const hideKubelet = async (node) => {
-      await bed('on', node, 'nft', 'add table ip hide; add chain ip hide in { type filter hook input priority 0; }; add rule ip hide in tcp dport 10250 drop');
+      await bed(
+        'on',
+        node,
+        'nft',
+        'add table ip hide; add chain ip hide in { type filter hook input priority 0; }; add rule ip hide in tcp dport 10250 drop',
+      );
       const isUnknown = async () => (await db.status()).conditions.some(({ reason }) => reason === 'LeaderUnknown');
       await until('the operator reports it', isUnknown).finally(() => bed('on', node, 'nft', 'delete table ip hide'));
     };

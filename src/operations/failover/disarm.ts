@@ -6,6 +6,7 @@ import { type Context, OperationError } from '../base/context.ts';
 import type { DataPolicy } from '../base/data-policy.ts';
 import { FAILOVER_ANNOTATION, isMarkedForFailover } from '../base/failover.ts';
 import type { StatefulSet } from '../base/observed.ts';
+import { standbyOf } from '../base/standby-set.ts';
 import { shortened } from '../base/text.ts';
 import { type MemberTransport, memberTransport } from '../members/transport.ts';
 import { nameOf } from '../workload/objects.ts';
@@ -37,7 +38,8 @@ export async function disarm(context: Context, transport: MemberTransport, set: 
   const answers = await Promise.all(members.map((member) => ask({ context, transport, database }, member).ended));
   const reports = answers.map((answer) => (answer instanceof Error ? undefined : answer));
   const term = Math.max(0, ...reports.map((report) => report?.term ?? 0)) + TERM_MARGIN;
-  const silent = answers.findIndex((answer) => answer instanceof Error);
+  // The operator's own standbys are about to be removed, and one may never have had a node.
+  const silent = members.findIndex((each, at) => answers[at] instanceof Error && standbyOf(each.set) === undefined);
   const isLastPass = silent < 0;
   const execOf = (index: number) => execIn(context, transport, database, members[index]);
   const attachAll = async (keepsNames: boolean): Promise<void> => {

@@ -29,14 +29,15 @@ interface Applied {
 const standbySetOf = ({ client }: Context, { namespace, name }: ProtectOptions): Promise<StatefulSet | null> =>
   client.get<StatefulSet>({ ...STATEFUL_SETS, namespace }, standbySetName(name)).catch(nullIfMissing);
 
-async function readArming(context: Context, options: ProtectOptions, name: string) {
+async function readArming(context: Context, options: ProtectOptions, name: string, plan: FailoverPlan) {
   const policy = await context.client.get<DataPolicy>({ ...DATA_POLICIES, namespace: options.namespace }, name);
   const { status = {} } = policy;
   const { standbys: count } = policySpec(policy);
   const condition = failoverCondition(status, context.clock.now());
   const ofStandbys = status.conditions?.find(({ type }) => type === STANDBYS_READY);
   const areUp = count === 0 || (await standbySetOf(context, options))?.status.readyReplicas === count;
-  const isRecorded = (status.failover?.standbys.length ?? 0) >= Math.min(count, 2);
+  // Commits wait for no more than two if those are outside the leader's zone.
+  const isRecorded = (status.failover?.standbys.length ?? 0) >= Math.min(plan.standbys.length, 2);
   const lack = areUp || ofStandbys?.status !== 'False' ? undefined : ofStandbys;
   return {
     canFailOver: condition?.status === 'True',
@@ -46,15 +47,20 @@ async function readArming(context: Context, options: ProtectOptions, name: strin
   };
 }
 
-async function untilArmed(context: Context, options: ProtectOptions, policy: string): Promise<Applied> {
+async function untilArmed(
+  context: Context,
+  options: ProtectOptions,
+  policy: string,
+  plan: FailoverPlan,
+): Promise<Applied> {
   const { clock } = context;
   let movedAt = clock.monotonic();
-  let seen = await readArming(context, options, policy);
+  let seen = await readArming(context, options, policy, plan);
   await waitUntil(
     { context, options: { timeoutMs: options.timeoutMs ?? TIMEOUT_MS } },
     'a standby can take over',
     async () => {
-      seen = await readArming(context, options, policy);
+      seen = await readArming(context, options, policy, plan);
       const { canFailOver, isWhole, message, lack } = seen;
       if (lack?.reason === 'StandbyStarting') movedAt = clock.monotonic();
       const limitMs = canFailOver && lack?.reason === 'StandbyUnschedulable' ? PLACEMENT_MS : STALL_MS;
@@ -96,7 +102,7 @@ export async function applyFailover(
   context.report({ kind: 'step', step: 'failover', description });
   const spec = { failover: { standbys: null, ...failoverField(options, plan) } };
   await context.client.patch({ ...DATA_POLICIES, namespace }, policy, 'merge', { spec });
-  return (enabled ? untilArmed(context, options, policy) : untilOff(context, options)).catch((error: unknown) => {
+  return (plan ? untilArmed(context, options, policy, plan) : untilOff(context, options)).catch((error: unknown) => {
     context.signal.throwIfAborted();
     if (!(error instanceof OperationError)) throw error;
     return { failover: { state: 'unknown', message: error.message }, gaps: [gap.NoFailover({ why: error.message })] };

@@ -7,6 +7,7 @@ import { createInterface } from 'node:readline';
 import { parseAllDocuments } from 'yaml';
 import { PODS, SERVICES } from '../../../src/client/resources.ts';
 import { DATA_POLICIES } from '../../../src/operations/base/data-policy.ts';
+import { singleServer } from '../failover/single-server.ts';
 import { root } from '../paths.ts';
 import { run } from '../process.ts';
 import { retry, until } from '../waiting.ts';
@@ -207,5 +208,18 @@ export class Armed extends Contender {
       health.state !== 'failing' &&
       (await streams()) === '2'
     );
+  }
+}
+
+/** A single server of the stock image, for which the operator runs the standbys. */
+export class Single extends Armed {
+  async install() {
+    const [governing, clients, set] = singleServer('postgres', 'postgres:15');
+    set.spec.volumeClaimTemplates[0].spec.storageClassName = 'local';
+    const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'login' }, stringData: { password: 'test' } };
+    await this.kube.apply(secret, governing, { ...clients, metadata: { name: this.service } }, set);
+    await this.kube.ok(['rollout', 'status', 'sts/postgres']);
+    await this.perdure('protect', 'sts/postgres', '--failover', '--yes');
+    return { PGUSER: 'postgres', PGPASSWORD: 'test' };
   }
 }

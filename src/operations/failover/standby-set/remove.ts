@@ -4,6 +4,8 @@ import type { KubeObject } from '../../../schema/object.ts';
 import type { Context } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';
 import { STANDBY_OF_LABEL } from '../../base/standby-set.ts';
+import { scaleToZero } from '../../custody/effects.ts';
+import { ofStandbys } from '../../custody/permits.ts';
 import { restartOf } from '../../databases/day-two.ts';
 import { memberTransport } from '../../members/transport.ts';
 import { execIn, isReplicated } from '../database.ts';
@@ -21,6 +23,13 @@ async function dismiss(context: Context, leaderSet: StatefulSet): Promise<void> 
     .catch(() => context.signal.throwIfAborted());
 }
 
+/** Returns whether the StatefulSet still had replicas. */
+export async function stopStandbys(context: Context, set: KubeObject): Promise<boolean> {
+  if (set.spec.replicas === 0) return false;
+  await scaleToZero(context, { ...STATEFUL_SETS, namespace: set.metadata.namespace ?? '' }, set, ofStandbys(set));
+  return true;
+}
+
 /** Call it once commits no longer wait for them. Returns false while their pods are still stopping. */
 export async function removeStandbys(
   context: Context,
@@ -32,11 +41,9 @@ export async function removeStandbys(
   const labelSelector = `${STANDBY_OF_LABEL}=${place.set}`;
   const sets = await client.list<KubeObject>({ ...STATEFUL_SETS, namespace }, { labelSelector });
   const pods = await client.list<KubeObject>({ ...PODS, namespace }, { labelSelector });
-  const running = sets.items.filter(({ spec }) => spec.replicas !== 0);
   // The StatefulSet goes last, so that an operator that restarts in between still finds something to remove.
-  for (const { metadata } of running)
-    await client.patch({ ...STATEFUL_SETS, namespace }, metadata.name ?? '', 'merge', { spec: { replicas: 0 } });
-  if (running.length > 0 || pods.items.length > 0) return false;
+  const wereRunning = await Promise.all(sets.items.map((each) => stopStandbys(context, each)));
+  if (wereRunning.includes(true) || pods.items.length > 0) return false;
   if (leaderSet !== undefined) await dismiss(context, leaderSet);
   const { services, budgets, networkPolicies } = await readSurroundings(context, namespace);
   await prune(context, place, POD_DISRUPTION_BUDGETS, budgets);

@@ -1,21 +1,24 @@
 // Keeps the standbys that the operator runs for one database in step with its leader.
-import { PERSISTENT_VOLUME_CLAIMS, PODS } from '../../../client/resources.ts';
+import { PERSISTENT_VOLUME_CLAIMS, PODS, STATEFUL_SETS } from '../../../client/resources.ts';
+import type { KubeObject } from '../../../schema/object.ts';
 import { isStatus } from '../../../schema/status.ts';
 import type { Context } from '../../base/context.ts';
-import { policySpec } from '../../base/data-policy.ts';
+import { policySpec, setsOf } from '../../base/data-policy.ts';
 import { isReady } from '../../base/facts/pod-facts.ts';
+import { nullIfMissing } from '../../base/reads.ts';
 import type { Reason } from '../../base/reason.ts';
-import { standbyOf } from '../../base/standby-set.ts';
+import { standbyOf, standbySetName } from '../../base/standby-set.ts';
 import { shortened } from '../../base/text.ts';
 import { deleteClaim, deleteObject } from '../../custody/effects.ts';
 import { recordsLoss } from '../../custody/losses.ts';
 import { ofStandbys, redundantStandby } from '../../custody/permits.ts';
-import { execIn, type PlacedMember } from '../../failover/database.ts';
-import { findLeader } from '../../failover/find-leader.ts';
+import { type Database, execIn, type PlacedMember } from '../../failover/database.ts';
+import { findLeader, whyUnsupported } from '../../failover/find-leader.ts';
 import { isCurrentName } from '../../failover/names.ts';
 import { ask, type Reach } from '../../failover/observe.ts';
 import { provideStandbys } from '../../failover/standby-set/provide.ts';
 import { standbys } from '../../failover/standby-set/reasons.ts';
+import { stopStandbys } from '../../failover/standby-set/remove.ts';
 import { type Leader, readLeader } from '../../failover/standby-set/source.ts';
 import { claimSpecFor } from '../../failover/standby-set/stateful-set.ts';
 import {
@@ -25,9 +28,12 @@ import {
   type Standby,
   whyNotReady,
 } from '../../failover/standby-set/upkeep.ts';
+import { latestEvent } from '../../workload/latest-event.ts';
 import { nameOf } from '../../workload/objects.ts';
 
 const STEP_MS = 15_000;
+/** A StatefulSet that is only being recreated is back sooner. */
+const UNINSTALLED_MS = 60_000;
 
 export interface Kept {
   /** Null if all standbys run. */
@@ -72,11 +78,43 @@ async function change(context: Context, { standby, size, mayReplace }: ClaimChan
   return true;
 }
 
+/** Why the API server refuses the pod of a standby, as for a quota. */
+async function whyNotAdmitted(context: Context, all: readonly Standby[]): Promise<Reason | null> {
+  const { set, name: member } = all.find(({ pod }) => pod === null) ?? {};
+  if (set === undefined || member === undefined) return null;
+  const { namespace = '', creationTimestamp: since } = set.metadata;
+  const state = await latestEvent(context, {
+    namespace,
+    kind: 'StatefulSet',
+    name: nameOf(set),
+    reason: 'FailedCreate',
+    since,
+  });
+  return state === undefined ? null : standbys.StandbyBlocked({ member, state });
+}
+
 export class StandbyKeeper {
   /** By the UID of a standby's pod, the leader's settings that it was last given. */
   #adopted = new Map<string, Adopted>();
 
+  #leaderMissingSince: number | undefined;
+
+  /** After an uninstall, the standbys must not go on serving its data. Their claims stay. */
+  async withoutLeader(context: Context, database: Database): Promise<Kept> {
+    const { namespace, policy } = database;
+    const [leaderSet = ''] = setsOf(policy);
+    const read = (name: string) =>
+      context.client.get<KubeObject>({ ...STATEFUL_SETS, namespace }, name).catch(nullIfMissing);
+    const [ofLeader, set] = await Promise.all([read(leaderSet), read(standbySetName(leaderSet))]);
+    const now = context.clock.monotonic();
+    this.#leaderMissingSince = ofLeader === null ? (this.#leaderMissingSince ?? now) : undefined;
+    const isUninstalled = now - (this.#leaderMissingSince ?? now) >= UNINSTALLED_MS;
+    if (isUninstalled && set !== null && standbyOf(set) === leaderSet) await stopStandbys(context, set);
+    return { why: whyUnsupported(database), isBusy: false };
+  }
+
   async keep(reach: Reach, isLocked: boolean): Promise<Kept> {
+    this.#leaderMissingSince = undefined;
     const { context, database } = reach;
     const { namespace, policy } = database;
     const { standbys: replicas, paused } = policySpec(policy);
@@ -92,7 +130,7 @@ export class StandbyKeeper {
     const changes = isLocked || due.length > 0 ? [] : claimChanges(all, claimSpecFor(leader.original.claim), now);
     for (const each of changes) if (await change(context, each)) break;
     const isBusy = due.length + changes.length > 0 || all.some(({ awaitsRestart }) => awaitsRestart);
-    return { why: whyNotReady(all, replicas), isBusy };
+    return { why: (await whyNotAdmitted(context, all)) ?? whyNotReady(all, replicas), isBusy };
   }
 
   async #withSettings(reach: Reach, leader: Leader, members: readonly PlacedMember[], isLocked: boolean) {

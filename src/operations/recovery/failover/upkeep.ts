@@ -59,11 +59,15 @@ export function startUpkeep(options: RecoveryOptions, transport: MemberTransport
     if (!memories.has(key)) memories.set(key, { keeper: new StandbyKeeper(), stranded: new StrandedStandbys() });
     const { keeper, stranded } = memories.get(key)!;
     const database = await readDatabase(context, policy);
-    if (!isReplicated(database)) return DELAY_MS.settled;
     const lock = await findLock(context, database);
     if (lock?.isPromotion) return DELAY_MS.busy;
-    const reach = { context, transport, database };
     const hasStandbys = policySpec(policy).standbys > 0;
+    if (!isReplicated(database)) {
+      if (hasStandbys && lock === undefined)
+        await report(context, policy, await keeper.withoutLeader(context, database));
+      return DELAY_MS.settled;
+    }
+    const reach = { context, transport, database };
     const kept = hasStandbys ? await keeper.keep(reach, lock !== undefined).catch(failure) : undefined;
     await report(context, policy, kept);
     const isWatching = await stranded.rebuild(reach, lock);

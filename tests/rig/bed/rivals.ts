@@ -2,11 +2,10 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse, stringify } from 'yaml';
-import { PODS, SECRETS } from '../../src/client/resources.ts';
-import { client, kubeIn } from '../../tests/rig/bed/bed.ts';
-import { Contender, exampleObjects, onLocalVolumes, SAFE_PLACEMENT } from '../../tests/rig/bed/failover.ts';
-
-import { retry } from '../../tests/rig/waiting.ts';
+import { PODS, SECRETS } from '../../../src/client/resources.ts';
+import { retry } from '../waiting.ts';
+import { client, kubeIn } from './bed.ts';
+import { Contender, exampleObjects, onLocalVolumes, SAFE_PLACEMENT } from './failover.ts';
 
 const CLUSTERS = { group: 'postgresql.cnpg.io', version: 'v1', resource: 'clusters' };
 
