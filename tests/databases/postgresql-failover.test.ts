@@ -149,7 +149,7 @@ describe.skipIf(!PROGRAM || !existsSync(PROGRAM))('PostgreSQL failover', () => {
       'set synchronous_commit = local',
       "select pg_logical_emit_message(true, 'test', repeat(' ', 30000000)) - '0/0'",
     );
-    await leader.until('exists (select from pg_stat_replication where sent_lsn > flush_lsn + 100000)');
+    await leader.until('exists (select from pg_stat_replication where sent_lsn - flush_lsn > 100000)');
     leader.stop();
     thaw();
     await standby.until('not exists (select from pg_stat_wal_receiver where pid is not null)');
