@@ -2,6 +2,7 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { parse } from 'yaml';
 import { NAMESPACES } from '../../src/client/resources.ts';
 import { perdure, startCli } from '../rig/cli.ts';
 import { type Cluster, imagesFile, startCluster } from '../rig/cluster.ts';
@@ -10,6 +11,7 @@ import { CLIENTS, harshNamespace } from '../rig/harsh.ts';
 import { retry, until } from '../rig/waiting.ts';
 import { BARRING_RULE, FAILOVER_SUBJECTS, type FailoverSubject, PASSWORD } from './failover-subjects.ts';
 import { CHARTS, Release } from './release.ts';
+import type { Values } from './subjects.ts';
 
 const IMAGES = process.env.PERDURE_CHART_IMAGES;
 const QUOTA = 'the standbys of a single server need room for two pods';
@@ -82,9 +84,14 @@ async function untilArmed(release: Release): Promise<void> {
   await release.settled();
 }
 
-/** The values that a refusal asks for. */
-const valuesIn = (printed: string) =>
-  Object.fromEntries([...printed.matchAll(/--set[ =]'?([\w.[\]]+)=([^'\s]*)/g)].map(([, key, value]) => [key, value]));
+/** The values that end a refusal, in the form of `--set`. */
+function valuesIn(printed: string): Values {
+  const sections = parse(/^ *\w+:\n.*/ms.exec(printed)?.[0] ?? '{}');
+  const flat = Object.entries(sections).flatMap(([section, values]) =>
+    Object.entries(values).map(([key, value]) => [`${section}.${key}`, value.replaceAll(',', '\\,')]),
+  );
+  return Object.fromEntries(flat);
+}
 
 if (!CHARTS || !IMAGES)
   console.warn('Skipped: set PERDURE_CHARTS and PERDURE_CHART_IMAGES. See tests/charts/README.md.');
@@ -129,15 +136,15 @@ for (const [name, subject] of Object.entries(FAILOVER_SUBJECTS))
       skip(hasFailed);
       onTestFailed(async () => {
         hasFailed = true;
-        console.log(await release.kube.ok(['get', 'pods,events', '-o', 'wide']), await release.why());
+        console.log(await release.kube.ok(['get', 'pods,events', '-o', 'wide']), (await release.status()).conditions);
       });
     });
 
     it('is armed after at most the change of values that the command prints', async () => {
       const before = await behaviourOf(release);
       if (subject.needsValues) {
-        const { code, output } = await protect();
-        const values = valuesIn(output);
+        const { code, output, stderr } = await protect();
+        const values = valuesIn(stderr);
         expect(code, output).not.toBe(0);
         expect(values, output).not.toEqual({});
         console.log(`${name} needs`, values);
@@ -181,4 +188,10 @@ for (const [name, subject] of Object.entries(FAILOVER_SUBJECTS))
       await release.writer.advances();
       expect(await release.writer.lost(), 'lost writes').toEqual([]);
     });
+
+    if (subject.needsValues)
+      it('can be installed anew with the changed values', async () => {
+        const fresh = await install(cluster, `${name}-anew`, { ...subject, values: release.values });
+        expect(await behaviourOf(fresh)).toMatchObject({ rules: behaviour.rules, initRuns: behaviour.initRuns });
+      });
   });

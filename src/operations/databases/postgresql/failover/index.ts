@@ -23,6 +23,7 @@ import sourceSql from './source.sql?raw' with { type: 'text' };
 import prelude from './step.sh?raw' with { type: 'text' };
 import stop from './stop.sh?raw' with { type: 'text' };
 import storeSettings from './store-settings.sh?raw' with { type: 'text' };
+import takeSettings from './take-settings.sh?raw' with { type: 'text' };
 import wait from './wait.sh?raw' with { type: 'text' };
 
 /** For a step that has to replay the log or write the changed pages. */
@@ -33,6 +34,8 @@ const MAX_SETTINGS_BYTES = 8 * 2 ** 20;
 const MARKERS = pathsOf(FAMILIES, 'markers').map((name) => `../${name}`);
 const MOUNTS = compact(mountsSql);
 export const SETTINGS = compact(settingsSql).replace('MARKERS', MARKERS.join()).replace('MOUNTS', MOUNTS);
+/** Shell code for a step, which defines `take_settings`. */
+export const TAKE_SETTINGS: string = `${assign('SETTINGS_SQL', SETTINGS)}\n${takeSettings}`;
 const SOURCE = compact(sourceSql);
 const REPORT = compact(reportSql)
   .replace('MOUNTS', MOUNTS)
@@ -78,7 +81,7 @@ export const postgresqlStandbys: StandbyDriver = {
     await standby(step(storeSettings, { term }), { input: printed });
   },
   async promote(exec, { term, slots }) {
-    await exec(step(`${assign('SETTINGS_SQL', SETTINGS)}\n${promote}`, { term, names: slots }), SLOW);
+    await exec(step(TAKE_SETTINGS + promote, { term, names: slots }), SLOW);
   },
   async demote(leader, standby, { term }) {
     await leader(step(demote, { term }), { input: await standby(step(readSource, { term })) });

@@ -14,17 +14,9 @@ sql -c "select pg_logical_emit_message(false, 'perdure', repeat(' ', least(gap, 
   from (select unnest('{$STEP_NAMES}'::text[]) except select slot_name from pg_replication_slots) missing (name)" >/dev/null
 # These files take effect at the next start. Until the last is in place, a restarted server is still a detached standby.
 if [ -n "$(recorded detached)" ]; then
-  own=$(sql -c "$SETTINGS_SQL")
-  sed '$d' "$LEADER_SETTINGS" | while IFS=: read -r content path; do
-    [ "$path" = postgresql.auto.conf ] || [ -L "$path" ] || printf '%s\n' "$content" | base64 -d | put "$path"
-  done
-  # The leader may have deleted a file since this volume was copied.
-  printf '%s\n' "$own" | sed '$d' | while IFS=: read -r _ path; do
-    cut -d : -f 2- "$LEADER_SETTINGS" | grep -qxF -e "$path" || mv -- "$path" "$path.before-promotion"
-  done
+  take_settings
   echo "$STEP_TERM" | put "$mark"
-  kept=$(sed -n 's/:postgresql\.auto\.conf$//p' "$LEADER_SETTINGS" | base64 -d)
   keeps=$(LC_ALL=C sed -nE "/^$OUR_RETENTION/p" postgresql.auto.conf)
-  printf '%s\n' "$kept" "$keeps" "perdure.term = '$STEP_TERM'" | put postgresql.auto.conf
+  printf '%s\n' "$leaders_own" "$keeps" "perdure.term = '$STEP_TERM'" | put postgresql.auto.conf
 fi
 rm -f "$LEADER_SETTINGS"

@@ -3,11 +3,9 @@
 # admitting clients here. The standby keeps only the lines that make it one.
 holds 'pg_is_in_recovery()' || fail 'it is not a standby'
 [ -s "$LEADER_SETTINGS" ] || fail "it has no copy of the leader's settings"
-sed '$d' "$LEADER_SETTINGS" | while IFS=: read -r content path; do
-  [ "$path" = postgresql.auto.conf ] || [ -L "$path" ] || printf '%s\n' "$content" | base64 -d | put "$path"
-done
+take_settings
 of_standby="primary_(conninfo|slot_name) |perdure\\.|wal_retrieve_retry_interval |$OUR_RETENTION"
-theirs=$(sed -n 's/:postgresql\.auto\.conf$//p' "$LEADER_SETTINGS" | base64 -d | LC_ALL=C sed -E "/^($of_standby|recovery_(target|end))/d")
+theirs=$(printf '%s\n' "$leaders_own" | LC_ALL=C sed -E "/^($of_standby|recovery_(target|end))/d")
 own=$(LC_ALL=C grep -aE "^($of_standby)" postgresql.auto.conf)
 printf '%s\n' "$theirs" "$own" | put postgresql.auto.conf
 before=$(sql -c 'select pg_conf_load_time()')

@@ -1,7 +1,7 @@
 import { type Reason, reasons } from '../../../base/reason.ts';
 import { assign, compact, shell } from '../../shell/script.ts';
 import type { SourceReport, StandbySetDriver } from '../../standby-set-driver.ts';
-import { SETTINGS, step } from '../failover/index.ts';
+import { SETTINGS, step, TAKE_SETTINGS } from '../failover/index.ts';
 import { LOGIN, psql } from '../login.ts';
 import admit from './admit.sh?raw' with { type: 'text' };
 import adoptSettings from './adopt-settings.sh?raw' with { type: 'text' };
@@ -81,6 +81,6 @@ export const postgresqlStandbySet: StandbySetDriver = {
     return Number(await leader(shell([...LOGIN, "login 'select 1'", measure], compact(measureFlushSql))));
   },
   async adoptSettings(standby, { term }) {
-    return (await standby(step(adoptSettings, { term }))).trim() === 't';
+    return (await standby(step(TAKE_SETTINGS + adoptSettings, { term }))).trim() === 't';
   },
 };
