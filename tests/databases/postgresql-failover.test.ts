@@ -1,8 +1,9 @@
 // The steps of PostgreSQL's failover on real servers, without a cluster.
-import { existsSync, renameSync, rmSync } from 'node:fs';
+import { existsSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { postgresqlStandbys as driver } from '../../src/operations/databases/postgresql/failover/index.ts';
+import { postgresqlStandbySet } from '../../src/operations/databases/postgresql/standby-set/index.ts';
 import { until } from '../rig/waiting.ts';
 import { initialize, KEEP, type Member, PROGRAM, startLeader, startStandby } from './postgresql-failover-servers.ts';
 
@@ -102,7 +103,7 @@ describe.skipIf(!PROGRAM || !existsSync(PROGRAM))('PostgreSQL failover', () => {
     leader.write('conf.d/new one.conf', 'temp_buffers = 9MB');
     leader.write('empty.conf', '# Nothing yet');
     leader.write('../beside/more.conf', 'work_mem = 7MB');
-    leader.write('../.user_scripts_initialized', '');
+    writeFileSync(join(leader.data, '../.user_scripts_initialized'), '', { mode: 0 });
     leader.append('postgresql.conf', "include 'empty.conf'\ninclude '../beside/more.conf'");
     leader.write('barred', 'copier');
     leader.write('pg_hba.conf', `local all @barred reject\n${leader.read('pg_hba.conf')}`);
@@ -134,6 +135,20 @@ describe.skipIf(!PROGRAM || !existsSync(PROGRAM))('PostgreSQL failover', () => {
     expect(await standby.sql(inEffect)).toBe(await leader.sql(inEffect));
     expect(await standby.sql('select slot_name from pg_replication_slots')).toBe('other');
     expect(await standby.acknowledges(1)).toBe(true);
+  });
+
+  it("gives a running standby the leader's rules and settings", async () => {
+    const [leader, standby] = await armed();
+    const adopt = async () => {
+      await driver.copySettings(leader.exec, standby.exec, { term: 1 });
+      return postgresqlStandbySet.adoptSettings(standby.exec, { term: 1 });
+    };
+    leader.write('pg_hba.conf', `local all copier reject\n${leader.read('pg_hba.conf')}`);
+    expect(await adopt(), 'needs a restart').toBe(false);
+    await expect(standby.exec(['psql', '-U', 'copier', 'postgres', '-c', 'select'])).rejects.toThrow('rejects');
+    await leader.sql('alter system set max_connections = 30');
+    expect(await adopt(), 'needs a restart').toBe(true);
+    expect(await standby.report()).toMatchObject({ name: A, isAttached: true });
   });
 
   it('promotes despite a query that blocks the replay and an incomplete record', async () => {

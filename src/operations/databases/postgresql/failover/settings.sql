@@ -26,5 +26,7 @@ located as materialized (
 select string_agg(translate(encode(case path when 'postgresql.auto.conf' then decode(regexp_replace(encode(content, 'escape'),
     '^((synchronous_standby_names = ''ANY 1 \(perdure_|wal_keep_size = ''\+|perdure\.|primary_(conninfo|slot_name)\M).*)?\n', '', 'gn'), 'escape')
   else content end, 'base64'), E'\n', '') || ':' || path || E'\n', '' order by path) || E'end\n'
-from located, pg_stat_file(path, true) stat, pg_read_binary_file(case when not stat.isdir then path end, 0, stat.size, true) content
+-- An empty marker that belongs to root may be unreadable.
+from located, pg_stat_file(path, true) stat, lateral (select case when stat.isdir then null when stat.size = 0 then ''
+  else pg_read_binary_file(path, 0, stat.size, true) end offset 0) whole (content)
 where content is not null

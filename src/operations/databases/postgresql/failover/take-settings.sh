@@ -2,7 +2,8 @@
 # Replaces a standby's configuration files with its copy of the leader's. It leaves postgresql.auto.conf to the caller,
 # and sets $leaders_own to the leader's lines of that file.
 take_settings() {
-  own=$(sql -c "$SETTINGS_SQL")
+  # A file that the server cannot read must not hold up a promotion.
+  own=$(sql -c "$SETTINGS_SQL") || own=end
   sed '$d' "$LEADER_SETTINGS" | while IFS=: read -r content path; do
     [ "$path" = postgresql.auto.conf ] || [ -L "$path" ] || printf '%s\n' "$content" | base64 -d | put "$path"
   done

@@ -34,7 +34,9 @@ if [ ! -s "$directory/PG_VERSION" ]; then
   LC_ALL=C sed -i -E '/^ *(primary_(conninfo|slot_name)|recovery_(target|end))/d' "$unfinished/postgresql.auto.conf"
   echo "primary_conninfo = '$source'" >>"$unfinished/postgresql.auto.conf"
   : >"$unfinished/standby.signal"
-  for each in "$unfinished"/*; do [ "${each##*/}" = lost+found ] || mv "$each" "$directory"; done
+  for each in "$unfinished"/* "$unfinished"/.[!.]*; do
+    [ "${each##*/}" = lost+found ] || [ ! -e "$each" ] || mv "$each" "$directory"
+  done
   chmod 700 "$directory" 2>/dev/null || :
   give_away "$directory"
   sync "$directory/postgresql.auto.conf" "$directory"

@@ -10,7 +10,6 @@ export const ROLE = 'perdure_standby';
 
 type Variable = NonNullable<Container['env']>[number];
 
-const CLONE = [assign('ROLE', ROLE), assign('MARKERS', pathsOf(FAMILIES, 'markers').join(' ')), compact(clone)];
 const REPLICATION_VARIABLE = /^POSTGRES(QL)?_(REPLICATION_(MODE|USER|PASSWORD(_FILE)?)|MASTER_(HOST|PORT_NUMBER))$/;
 
 /** The image may have been renamed, so the chart's variables count too. */
@@ -32,8 +31,10 @@ function asBitnamiReplica(server: Container, { host, port, password }: StandbyPl
 
 export const containersFor: StandbySetDriver['containersFor'] = (server, place) => {
   const { directory, host, port, scratch, password } = place;
+  const markers = isBitnami(server) ? pathsOf(FAMILIES, 'markers') : [];
+  const lines = [assign('ROLE', ROLE), assign('MARKERS', markers.join(' ')), compact(clone)];
   // The kubelet would expand `$(NAME)` in a command, and turns `$$` into `$`.
-  const script = CLONE.join('\n').replaceAll('$', () => '$$');
+  const script = lines.join('\n').replaceAll('$', () => '$$');
   return {
     server: isBitnami(server) ? asBitnamiReplica(server, place) : server,
     clone: {
