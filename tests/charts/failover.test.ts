@@ -88,7 +88,10 @@ async function untilArmed(release: Release): Promise<void> {
 function valuesIn(printed: string): Values {
   const sections = parse(/^ *\w+:\n.*/ms.exec(printed)?.[0] ?? '{}');
   const flat = Object.entries(sections).flatMap(([section, values]) =>
-    Object.entries(values).map(([key, value]) => [`${section}.${key}`, value.replaceAll(',', '\\,')]),
+    Object.entries(values).map(([key, value]) => [
+      `${section}.${key.replaceAll('.', '\\.')}`,
+      value.replaceAll(',', '\\,'),
+    ]),
   );
   return Object.fromEntries(flat);
 }
@@ -136,7 +139,7 @@ for (const [name, subject] of Object.entries(FAILOVER_SUBJECTS))
       skip(hasFailed);
       onTestFailed(async () => {
         hasFailed = true;
-        console.log(await release.kube.ok(['get', 'pods,events', '-o', 'wide']), (await release.status()).conditions);
+        console.log(await release.kube.ok(['get', 'pods,datapolicies,events', '-o', 'wide']));
       });
     });
 

@@ -27,7 +27,7 @@ const why = reasons({
   PostgresLacksRule: (p: { file: string; rule: string; configMap?: string | undefined }) =>
     `${p.file} admits no replication, and is not on the server's volume, where Perdure could add a rule. Add this line to ${p.configMap === undefined ? 'it' : `its source, ConfigMap ${p.configMap}`} through your manifest or values, and restart the server:\n  ${p.rule}`,
   PostgresLacksRuleInValues: (p: { values: string }) =>
-    `its chart writes a pg_hba.conf that admits no replication. Add these values to the release, which keep the present rules:\n${p.values}`,
+    `its chart writes a pg_hba.conf that admits no replication. Add these values to the release, which keep the present rules and restart the server:\n${p.values}`,
 });
 
 function obstacleIn({ walLevel, maxSenders, hotStandby }: Row): Reason | null {
@@ -47,6 +47,9 @@ function valuesWith([section, key]: readonly [string, string], { rules, ownRule 
   const lines = [...present.filter((line) => line !== '' && !line.startsWith('#')), ownRule];
   return [`${section}:`, `  ${key}: |`, ...lines.map((line) => `    ${line}`)].join('\n');
 }
+
+/** CloudPirates' chart would only update its ConfigMap, and the server would go on with the old rules. */
+const RESTARTING_VALUES = ['podAnnotations:', '  perdure.dev/replication-rule: added'];
 
 const AS_ADMIN = [...LOGIN, assign('ROLE', ROLE)];
 
@@ -69,12 +72,14 @@ export const postgresqlStandbySet: StandbySetDriver = {
   },
   askForRule(report, { set, server, configMap }) {
     const { rulesFile: file, ownRule: rule } = report;
-    const inValues = (path: readonly [string, string]) =>
-      why.PostgresLacksRuleInValues({ values: valuesWith(path, report) });
+    const inValues = (path: readonly [string, string], more: readonly string[] = []) =>
+      why.PostgresLacksRuleInValues({ values: [valuesWith(path, report), ...more].join('\n') });
     const isCloudPirates =
       /^postgres-\d/.test(set.metadata.labels?.['helm.sh/chart'] ?? '') && configMap === set.metadata.name;
     if (isBitnami(server)) return inValues(['primary', 'pgHbaConfiguration']);
-    return isCloudPirates ? inValues(['config', 'pgHbaConfig']) : why.PostgresLacksRule({ file, rule, configMap });
+    return isCloudPirates
+      ? inValues(['config', 'pgHbaConfig'], RESTARTING_VALUES)
+      : why.PostgresLacksRule({ file, rule, configMap });
   },
   async measureFlush(leader) {
     const measure = `psql -XAtqw -d postgres -v ON_ERROR_STOP=1 -c "$1" -c 'show perdure.flush'`;
