@@ -21,6 +21,7 @@ export class FaultyCluster {
   client!: HttpClient;
   /** Its `exec` also reaches a node that is cut off. */
   observer!: HttpClient;
+  #removal: Promise<void> | undefined;
 
   perdure(args: readonly string[]): Promise<string> {
     const command = [process.execPath, PROGRAM, ...args, '--data-dir', this.directory.path];
@@ -61,7 +62,12 @@ export class FaultyCluster {
     this.observer?.close();
   }
 
-  async remove(): Promise<void> {
+  remove(): Promise<void> {
+    this.#removal ??= this.#remove();
+    return this.#removal;
+  }
+
+  async #remove(): Promise<void> {
     await this.faults.healAll().catch(() => {});
     this.disconnect();
     // An error here must not hide the one that ended the run.
