@@ -1,4 +1,4 @@
-// `node tests/drills/failovers.mjs [--failovers N] [--databases N] [--only PATTERN] [--plant BUG]`: see README.md.
+// `node tests/drills/failovers.mjs [OPTIONS]`: README.md has the options.
 // It builds a copy of the checkout, so that the product needs no switch for what this drill changes.
 import { execFileSync, spawnSync } from 'node:child_process';
 import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';

@@ -101,7 +101,10 @@ export function unthrottle(group: string): void {
       rmdirSync(group);
       return;
     } catch (error) {
-      if (pass === PASSES) throw error;
+      if (pass < PASSES) continue;
+      // A process that is exiting cannot be moved. The limit is gone, so the group that remains is harmless.
+      if ((error as NodeJS.ErrnoException).code === 'EBUSY') return;
+      throw error;
     }
   }
 }

@@ -14,6 +14,7 @@ const { values } = parseArgs({
   options: {
     failovers: { type: 'string', default: '200' },
     databases: { type: 'string', default: '7' },
+    'first-round': { type: 'string', default: '0' },
     only: { type: 'string', default: '' },
     plant: { type: 'string' },
     keep: { type: 'boolean', default: false },
@@ -101,7 +102,7 @@ try {
   await cluster.up();
   operator.start(cluster);
   await Promise.all(databases.map((database) => database.start()));
-  for (let turn = 0; totals.failovers < Number(values.failovers) && totals.lost === 0; turn++)
+  for (let turn = Number(values['first-round']); totals.failovers < Number(values.failovers) && totals.lost === 0; turn++)
     await play(rounds[turn % rounds.length]!, turn);
   process.exitCode = totals.lost + totals.stalls === 0 ? 0 : 1;
 } finally {

@@ -6,8 +6,8 @@ import { createInterface } from 'node:readline';
 import { setTimeout as pause } from 'node:timers/promises';
 
 const DEBIAN = '/usr/lib/postgresql';
-const BETWEEN_WRITES_MS = 50;
-const BETWEEN_CONNECTIONS_MS = 400;
+const BETWEEN_WRITES_MS = 200;
+const BETWEEN_CONNECTIONS_MS = 800;
 
 /** Debian's wrapper is a Perl script, which costs more than the connection. */
 export function programOf(name: string): string {
