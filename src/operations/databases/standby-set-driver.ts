@@ -25,6 +25,8 @@ export interface SourceReport {
   readonly configuration: string;
   /** Some of those settings take effect only at its next start. */
   readonly awaitsRestart: boolean;
+  /** Its next start raises limits that a standby must have first, and lowers none. */
+  readonly raisesLimits: boolean;
   /** A setting that rules out replication. */
   readonly obstacle: Reason | null;
 }

@@ -1,6 +1,7 @@
 // Reads a database's objects for failover, and reaches its members.
 import { quantityValue } from '../../base/quantity.ts';
 import { NODES } from '../../client/resources.ts';
+import type { KubeObject } from '../../schema/object.ts';
 import type { Context } from '../base/context.ts';
 import type { DataPolicy } from '../base/data-policy.ts';
 import { claimNames } from '../base/facts/pod-facts.ts';
@@ -41,11 +42,13 @@ export type Replicated = Database & { readonly profile: DataProfile; readonly dr
 
 export const isReplicated = (database: Database): database is Replicated => database.driver !== undefined;
 
-export async function readDatabase(context: Context, policy: DataPolicy): Promise<Database> {
+/** `planned` takes the place of the StatefulSet of its name, for a caller that is about to annotate it. */
+export async function readDatabase(context: Context, policy: DataPolicy, planned?: StatefulSet): Promise<Database> {
   const { client, clock, isOperator } = context;
   const { namespace = '' } = policy.metadata;
   const reader = new PolicyReader({ client, clock, asUser: !isOperator });
-  const sets = await reader.sets(policy);
+  const asPlanned = (set: KubeObject) => (set.metadata.uid === planned?.metadata.uid ? (planned as KubeObject) : set);
+  const sets = (await reader.sets(policy)).map(asPlanned);
   if (sets.length === 0) return { policy, namespace, profile: undefined, driver: undefined, members: [] };
   const { facts, partners = [], profile } = (await reader.at(policy, sets)).snapshot;
   const members = [facts, ...partners.map((each) => each.facts)].flatMap(({ set, members: all }) =>

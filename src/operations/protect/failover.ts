@@ -2,11 +2,12 @@
 import type { KubeObject } from '../../schema/object.ts';
 import { type Context, OperationError } from '../base/context.ts';
 import { type DataPolicy, policySpec } from '../base/data-policy.ts';
+import type { StatefulSet } from '../base/observed.ts';
 import type { Reason } from '../base/reason.ts';
 import { MAX_STANDBYS, standbyOf, standbySetName } from '../base/standby-set.ts';
 import { accepts } from '../custody/risks.ts';
 import type { LeaderReport } from '../databases/standby-driver.ts';
-import { execIn, isReplicated, type PlacedMember, readDatabase } from '../failover/database.ts';
+import { type Database, execIn, isReplicated, type PlacedMember, readDatabase } from '../failover/database.ts';
 import { findLeader, whyUnsupported } from '../failover/find-leader.ts';
 import { about, whyUnarmable, whyUnfit } from '../failover/fitness.ts';
 import { type Reach, surveyOf } from '../failover/observe.ts';
@@ -61,10 +62,10 @@ async function planStandbys(
 
 async function planFailover(
   context: Context,
-  policy: DataPolicy,
+  database: Database,
   { standbys: asked }: ProtectOptions,
 ): Promise<FailoverPlan | Reason> {
-  const database = await readDatabase(context, policy);
+  const { policy } = database;
   if (!isReplicated(database)) return whyUnsupported(database);
   const transport = memberTransport(context.client, context.clock, undefined, context);
   const reach = { context, transport, database };
@@ -83,10 +84,15 @@ async function planFailover(
 }
 
 /** What a standby never has. A failover after a mere partition would lose it, although no server had crashed. */
-async function lossInFailover(context: Context, policy: DataPolicy, leader: string): Promise<string | undefined> {
+async function lossInFailover(
+  context: Context,
+  policy: DataPolicy,
+  set: StatefulSet,
+  leader: string,
+): Promise<string | undefined> {
   const { client, clock } = context;
   const reader = new PolicyReader({ client, clock, asUser: true });
-  const target = await reader.at(policy, await reader.sets(policy));
+  const target = await reader.at(policy, [set as KubeObject]);
   const transport = memberTransport(client, clock, undefined, context);
   return new DatabaseClient({ client, clock, transport }).lossInSwitchover(target, leader);
 }
@@ -98,6 +104,7 @@ async function lossInFailover(context: Context, policy: DataPolicy, leader: stri
 export async function checkFailover(
   context: Context,
   options: ProtectOptions,
+  set: StatefulSet,
   policy: KubeObject | undefined,
 ): Promise<FailoverPlan | undefined> {
   const { failover: enabled, standbys: count } = options;
@@ -107,10 +114,10 @@ export async function checkFailover(
   if (!enabled) return undefined;
   if (policy === undefined)
     throw new OperationError('failover needs a PostgreSQL StatefulSet that no other operator controls');
-  const plan = await planFailover(context, policy, options);
+  const plan = await planFailover(context, await readDatabase(context, policy, set), options);
   if ('reason' in plan) throw new OperationError(`it cannot fail over: ${plan.message}`);
   const isNew = !policySpec(policy).failsOver;
-  const loss = isNew && !accepts(options, 'volatile-data') && (await lossInFailover(context, policy, plan.leader));
+  const loss = isNew && !accepts(options, 'volatile-data') && (await lossInFailover(context, policy, set, plan.leader));
   if (loss) throw new OperationError(loss);
   return plan;
 }

@@ -72,7 +72,7 @@ async function makePlan(context: Context, options: ProtectOptions): Promise<Prep
   const accept = options.accept?.filter((id) => !options.failover || id !== 'volatile-data');
   const { wanted: unmarked, unprotected, ...plan } = planProtection({ ...options, ...log, access, accept }, facts);
   const policy = unmarked.find(({ kind }) => kind === 'DataPolicy');
-  const armsFailover = await checkFailover(context, options, policy);
+  const armsFailover = await checkFailover(context, options, facts.set, policy);
   const stays = ({ reason }: Reason): boolean => armsFailover === undefined || !CLOSED_BY_FAILOVER.includes(reason);
   const isNew = (object: KubeObject): boolean =>
     isSchedule(object) && !facts.schedules.some(({ metadata }) => metadata.name === object.metadata.name);

@@ -9,6 +9,8 @@ export const standbys = reasons({
   StandbyBlocked: (p: { member: string; state: string }) => `${p.member} does not start: ${p.state}`,
   StandbyUnschedulable: (p: { member: string; state: string }) =>
     `${p.member} needs a node that has no other member of this database: ${p.state}`,
+  StandbyLacksSettings: (p: { member: string; error: string }) =>
+    `${p.member} may lack the leader's settings and access rules: ${p.error}`,
   StandbysAwaitLeader: (p: { cause: string }) => `the standbys are left as they are, because ${p.cause}`,
   StandbysRefused: (p: { member: string; cause: Pick<Reason, keyof Reason> }) => `${p.member}: ${p.cause.message}`,
   StandbysFailed: (p: { error: string }) => `the operator cannot run the standbys: ${p.error}`,

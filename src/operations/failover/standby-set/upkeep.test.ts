@@ -35,6 +35,7 @@ describe('restarts', () => {
     ['none that is current', {}, {}, false, []],
     ['one at a time', old, old, false, [1]],
     ['one whose settings need it', { awaitsRestart: true }, {}, false, [0]],
+    ['none that lacks the new settings', { ...old, settingsError: 'failed' }, {}, false, []],
     ['none while another is starting', old, { readyFor: null, age: 5 }, false, []],
     ['none while another has only just come back', old, { readyFor: 3, age: 20 }, false, []],
     ['none while another has no pod', old, { pod: null }, false, []],

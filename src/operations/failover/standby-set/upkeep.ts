@@ -16,6 +16,8 @@ const GIVEN_UP_MS = 5 * 60_000;
 export interface Standby extends Pick<PlacedMember, 'name' | 'set' | 'pod' | 'claim'> {
   /** It has settings that take effect only at its next start. */
   readonly awaitsRestart: boolean;
+  /** Why it could not be given the leader's settings. Its next start may depend on them. */
+  readonly settingsError?: string | undefined;
   /** The leader sees it stream. */
   readonly isFollowing: boolean;
 }
@@ -35,7 +37,7 @@ function isOnItsWay(standby: Standby, now: number): boolean {
 /** A standby that serves is restarted only while no other is, so that commits always have one to wait for. */
 export function dueForRestart(all: readonly Standby[], isLocked: boolean, now: number): readonly Pod[] {
   const present = all.filter(({ pod }) => pod !== null && !isTerminating(pod));
-  const due = present.filter((each) => isOutdated(each) || each.awaitsRestart);
+  const due = present.filter((each) => (isOutdated(each) || each.awaitsRestart) && each.settingsError === undefined);
   const idle = due.filter(({ pod }) => !isReady(pod!));
   const isCalm = !isLocked && !all.some((each) => isOnItsWay(each, now));
   return (idle.length > 0 || !isCalm ? idle : due.slice(-1)).map(({ pod }) => pod!);
@@ -68,9 +70,11 @@ export function claimChanges(all: readonly Standby[], wanted: ClaimSpec, now: nu
   });
 }
 
-function whyNotRunning({ name: member, pod }: Pick<Standby, 'name' | 'pod'>): Reason | null {
+type Seen = Pick<Standby, 'name' | 'pod' | 'settingsError'>;
+
+function whyNotRunning({ name: member, pod, settingsError: error }: Seen): Reason | null {
   if (pod === null) return standbys.StandbyBlocked({ member, state: 'it has no pod' });
-  if (isReady(pod)) return null;
+  if (isReady(pod)) return error === undefined ? null : standbys.StandbyLacksSettings({ member, error });
   const { state, reason } = stateOf(pod, []);
   if (conditionOf(pod, 'PodScheduled')?.reason === 'Unschedulable')
     return standbys.StandbyUnschedulable({ member, state: shortened(reason) });
@@ -83,7 +87,7 @@ function whyNotRunning({ name: member, pod }: Pick<Standby, 'name' | 'pod'>): Re
 }
 
 /** A standby that is still starting is named first, because waiting helps only that one. */
-export function whyNotReady(all: readonly Pick<Standby, 'name' | 'pod'>[], replicas: number): Reason | null {
+export function whyNotReady(all: readonly Seen[], replicas: number): Reason | null {
   const causes = all.flatMap((each) => whyNotRunning(each) ?? []);
   const [cause] = [...causes.filter(({ reason }) => reason === 'StandbyStarting'), ...causes];
   if (cause !== undefined || all.length === replicas) return cause ?? null;

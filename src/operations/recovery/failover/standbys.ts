@@ -4,7 +4,7 @@ import type { KubeObject } from '../../../schema/object.ts';
 import { isStatus } from '../../../schema/status.ts';
 import type { Context } from '../../base/context.ts';
 import { policySpec, setsOf } from '../../base/data-policy.ts';
-import { isReady } from '../../base/facts/pod-facts.ts';
+import { isReady, isTerminating } from '../../base/facts/pod-facts.ts';
 import { nullIfMissing } from '../../base/reads.ts';
 import type { Reason } from '../../base/reason.ts';
 import { standbyOf, standbySetName } from '../../base/standby-set.ts';
@@ -129,13 +129,13 @@ export class StandbyKeeper {
     for (const pod of due) await deleteObject(context, { ...PODS, namespace }, pod, ofStandbys(pod));
     const changes = isLocked || due.length > 0 ? [] : claimChanges(all, claimSpecFor(leader.original.claim), now);
     for (const each of changes) if (await change(context, each)) break;
-    const isBusy = due.length + changes.length > 0 || all.some(({ awaitsRestart }) => awaitsRestart);
+    const isBusy = due.length + changes.length > 0 || all.some((each) => each.awaitsRestart || each.settingsError);
     return { why: (await whyNotAdmitted(context, all)) ?? whyNotReady(all, replicas), isBusy };
   }
 
   async #withSettings(reach: Reach, leader: Leader, members: readonly PlacedMember[], isLocked: boolean) {
     const { context, transport, database } = reach;
-    const { configuration } = leader.access;
+    const { configuration, raisesLimits } = leader.access;
     const record = database.policy.status?.failover;
     const adopted = new Map<string, Adopted>();
     const seen = members.map(async (member): Promise<Standby> => {
@@ -147,14 +147,17 @@ export class StandbyKeeper {
         return { configuration, awaitsRestart: await leader.driver.adoptSettings(exec, step) };
       };
       const known = this.#adopted.get(uid);
-      const isDue = known?.configuration !== configuration && pod !== null && isReady(pod) && !isLocked;
-      // A standby that fails here has a newer term, or is going down. The next round tries again.
-      const present = isDue && record ? await adopt(record).catch(() => known) : known;
-      if (present !== undefined) adopted.set(uid, present);
+      // A raised limit may come from a ConfigMap, which reaches each node at another time.
+      const isStale = known?.configuration !== configuration || raisesLimits;
+      const isDue = isStale && pod !== null && isReady(pod) && !isTerminating(pod) && !isLocked;
+      const present = isDue && record ? await adopt(record).catch((error: Error) => error) : known;
+      const hasFailed = present instanceof Error;
+      if (present !== undefined && !hasFailed) adopted.set(uid, present);
       return {
         ...member,
-        // A standby refuses to start with lower limits than its leader runs with, so the leader restarts first.
-        awaitsRestart: present?.awaitsRestart === true && !leader.access.awaitsRestart,
+        settingsError: hasFailed ? shortened(present.message) : undefined,
+        // Any other setting is tried on the leader first, and a standby cannot start with a lower limit than it has.
+        awaitsRestart: !hasFailed && present?.awaitsRestart === true && (raisesLimits || !leader.access.awaitsRestart),
         isFollowing: leader.report.followers.some((each) => isCurrentName(each.name, name, 0)),
       };
     });
