@@ -1,30 +1,24 @@
 // Makes the standbys' objects match their leader, and lets the standbys in.
-import { deepEqual } from '../../../base/json.ts';
 import { NETWORK_POLICIES, STATEFUL_SETS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import type { Context } from '../../base/context.ts';
 import { revisionLabel } from '../../base/facts/pod-facts.ts';
 import { deleteUnchanged } from '../../custody/effects.ts';
 import { ofStandbys } from '../../custody/permits.ts';
+import { nameOf } from '../../workload/objects.ts';
 import { keepBytesOf } from '../database.ts';
 import { passwordFor, provideLogin, verifierOn } from './login.ts';
 import { namesakeIn, provide, prune } from './objects.ts';
 import type { Leader } from './source.ts';
-import { standbyLabels, standbySetFor } from './stateful-set.ts';
+import { claimSpecFor, standbyLabels, standbySetFor } from './stateful-set.ts';
 import { budgetFor, governingService, networkPoliciesFor, sourceService, sourceServiceName } from './surroundings.ts';
+import { isSameClaim } from './upkeep.ts';
 
 /** The standbys follow only a template on which the leader serves. */
 function runsItsTemplate({ member: { set, pod } }: Leader): boolean {
   const isObserved = set.status.observedGeneration === set.metadata.generation;
   return isObserved && revisionLabel(pod!) === set.status.updateRevision;
 }
-
-const claimsOf = ({ spec }: KubeObject): unknown =>
-  spec.volumeClaimTemplates.map(({ metadata, spec: { storageClassName, resources } }: KubeObject) => ({
-    name: metadata.name,
-    storageClassName,
-    size: resources.requests.storage,
-  }));
 
 /** The pods are isolated before they exist. */
 async function provideSurroundings(context: Context, namespace: string, leader: Leader): Promise<KubeObject> {
@@ -61,7 +55,9 @@ export async function provideStandbys(context: Context, leader: Leader, { replic
   const wanted = standbySetFor(original, driver, { replicas, address: service.spec.clusterIP, place });
   if (live === undefined) return void (await provide(context, namespace, wanted, undefined));
   // A claim template cannot be changed. The next round creates the StatefulSet again, around its pods.
-  if (!isLocked && !deepEqual(claimsOf(live), claimsOf(wanted)))
+  const [present] = live.spec.volumeClaimTemplates;
+  const fits = nameOf(present) === original.volume && isSameClaim(present.spec, claimSpecFor(original.claim));
+  if (!isLocked && !fits)
     return deleteUnchanged(context, { ...STATEFUL_SETS, namespace }, live, ofStandbys(live), 'Orphan');
   const { volumeClaimTemplates } = live.spec;
   const spec = { ...wanted.spec, volumeClaimTemplates, replicas: isLocked ? live.spec.replicas : replicas };

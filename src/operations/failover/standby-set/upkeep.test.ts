@@ -49,20 +49,26 @@ describe('restarts', () => {
 });
 
 describe('claims', () => {
-  const changes = (wanted, second = {}) =>
-    claimChanges([standby(0), standby(1, { claimAge: 10, ...second })], wanted, NOW).map(({ size, mayReplace }) => ({
-      size,
-      mayReplace,
-    }));
+  function changes(wanted, second = {}, template = wanted) {
+    const all = [standby(0), standby(1, { claimAge: 10, ...second })];
+    for (const { set } of all) set.spec = { volumeClaimTemplates: [{ spec: template }] };
+    return claimChanges(all, wanted, NOW).map(
+      ({ size, mayReplace }) => `${size ?? 'other class'}${mayReplace ? ', or replace' : ''}`,
+    );
+  }
 
   it("follows the leader's size and class, and never shrinks", () => {
-    expect(changes(claimSpec('2Gi'))).toEqual([{ size: '2Gi', mayReplace: true }]);
-    expect(changes(claimSpec('1Gi', 'slow'))).toEqual([{ size: undefined, mayReplace: true }]);
+    expect(changes(claimSpec('2Gi'))).toEqual(['2Gi, or replace', '2Gi']);
+    expect(changes(claimSpec('1Gi', 'slow'))).toEqual(['other class, or replace', 'other class']);
     expect(changes(claimSpec('512Mi'))).toEqual([]);
   });
 
   it.each([{ isFollowing: false }, { readyFor: 2 }])('replaces none while another standby is %j', (other) => {
-    expect(changes(claimSpec('1Gi', 'slow'), other)).toEqual([{ size: undefined, mayReplace: false }]);
+    expect(changes(claimSpec('2Gi'), other)).toEqual(['2Gi', '2Gi']);
+  });
+
+  it('replaces none from an outdated template', () => {
+    expect(changes(claimSpec('2Gi'), {}, claimSpec('1Gi'))).toEqual(['2Gi', '2Gi']);
   });
 });
 

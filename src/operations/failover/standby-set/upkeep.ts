@@ -47,25 +47,29 @@ type ClaimSpec = PersistentVolumeClaim['spec'];
 
 const sizeOf = ({ resources }: ClaimSpec): string => resources?.requests?.storage ?? '0';
 
+export const isSameClaim = (one: ClaimSpec | undefined, other: ClaimSpec): boolean =>
+  one !== undefined && one.storageClassName === other.storageClassName && sizeOf(one) === sizeOf(other);
+
 export interface ClaimChange {
   readonly standby: Standby;
   /** The size to expand it to. Undefined if it has to be replaced. */
   readonly size: string | undefined;
-  /** The leader has all of its data, and no other standby is away. */
+  /** The leader has all of its data, no other standby is away, and a new claim would be as wanted. */
   readonly mayReplace: boolean;
 }
 
 /** A failover gives the leader a standby's volume, so each must be as large as the leader's, and of its class. */
 export function claimChanges(all: readonly Standby[], wanted: ClaimSpec, now: number): readonly ClaimChange[] {
-  const mayReplace = all.every((each) => each.isFollowing && isSteady(each, now) && !isTerminating(each.pod!));
+  const areAllThere = all.every((each) => each.isFollowing && isSteady(each, now) && !isTerminating(each.pod!));
   return all.flatMap((standby) => {
     const { claim, set } = standby;
-    // One that this StatefulSet has made is as close as it gets.
-    if (claim === null || parseTime(claim.metadata.creationTimestamp) > parseTime(set.metadata.creationTimestamp))
-      return [];
+    if (claim === null) return [];
+    // A new claim would be no different from one that this StatefulSet has made.
+    const isOlder = parseTime(claim.metadata.creationTimestamp) <= parseTime(set.metadata.creationTimestamp);
     const hasOtherClass =
       wanted.storageClassName !== undefined && wanted.storageClassName !== claim.spec.storageClassName;
     const isSmaller = compareQuantity(sizeOf(claim.spec), sizeOf(wanted)) < 0;
+    const mayReplace = areAllThere && isOlder && isSameClaim(set.spec.volumeClaimTemplates?.[0]?.spec, wanted);
     return hasOtherClass || isSmaller ? { standby, size: hasOtherClass ? undefined : sizeOf(wanted), mayReplace } : [];
   });
 }

@@ -128,8 +128,9 @@ export class StandbyKeeper {
     const due = dueForRestart(all, isLocked, now);
     for (const pod of due) await deleteObject(context, { ...PODS, namespace }, pod, ofStandbys(pod));
     const changes = isLocked || due.length > 0 ? [] : claimChanges(all, claimSpecFor(leader.original.claim), now);
-    for (const each of changes) if (await change(context, each)) break;
-    const isBusy = due.length + changes.length > 0 || all.some((each) => each.awaitsRestart || each.settingsError);
+    let hasChanged = due.length > 0;
+    for (const each of changes) hasChanged ||= await change(context, each);
+    const isBusy = hasChanged || all.some((each) => each.awaitsRestart || each.settingsError);
     return { why: (await whyNotAdmitted(context, all)) ?? whyNotReady(all, replicas), isBusy };
   }
 
