@@ -35,11 +35,17 @@ export async function updateStatus(
 const apartFromTime = (record: FailoverStatus | undefined) => record && { ...record, observedAt: '' };
 
 /** @throws RecordChanged unless the stored record is still that of `policy` */
-export function swapRecord(context: Context, policy: DataPolicy, next: FailoverStatus): Promise<DataPolicy> {
+export function swapRecord(
+  context: Context,
+  policy: DataPolicy,
+  next: FailoverStatus,
+  verdict?: Verdict,
+): Promise<DataPolicy> {
   return updateStatus(context, policy, (status) => {
     if (!deepEqual(apartFromTime(status.failover), apartFromTime(policy.status?.failover)))
       throw new RecordChanged('another process has changed the standbys in the meantime');
-    return { ...status, failover: next };
+    const swapped = { ...status, failover: next };
+    return verdict === undefined ? swapped : withVerdict(swapped, verdict, context.clock.now());
   });
 }
 

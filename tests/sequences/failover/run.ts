@@ -29,6 +29,8 @@ class Failovers extends Sequence {
     oracle.wrote = (command, ...rest) => command === 'operator' || wrote(command, ...rest);
     scene.containers.afterStep = (text) => {
       scene.trace?.(`  ${text}`);
+      if (text.startsWith('detach') && scene.condition?.status === 'True')
+        oracle.fail('false-yes', 'CanFailOver holds while a standby is detached');
       scene.onEffect();
     };
     await scene.install();

@@ -9,8 +9,10 @@ import { avoidNodeOf } from '../../failover/avoid-node.ts';
 import { memberNamed, type PlacedMember, type Replicated } from '../../failover/database.ts';
 import { candidatesIn, chooseSuccessor, type Detached } from '../../failover/fitness.ts';
 import { answerWithin } from '../../failover/observe.ts';
+import { failover } from '../../failover/reasons.ts';
 import { swapRecord } from '../../failover/record.ts';
 import { leaderReportIn, type Survey, standbyReportOf } from '../../failover/survey.ts';
+import { cannot } from '../../failover/verdict.ts';
 import { byNextPod } from '../../policy/next-pod.ts';
 import { nameOf } from '../../workload/objects.ts';
 import { deniedAmong, type Permission, permissions } from '../../workload/permissions.ts';
@@ -158,7 +160,7 @@ export async function promote(run: Run, order: Order): Promise<string> {
     policy: { name: nameOf(policy), uid: policy.metadata.uid ?? '', spec: writtenSpecOf(policy) },
   };
   // This fails if the wait has changed since the survey. From here on, the lock keeps the operator from changing it.
-  await swapRecord(context, policy, { ...record, term: termOfUndo(promotion) });
+  await swapRecord(context, policy, { ...record, term: termOfUndo(promotion) }, cannot(failover.Promoting({})));
   await journal.save({ replacement: promotion });
   if (isPlanned) await stopLeader(run, order, promotion, likely!);
   else await held(run, leader.name);

@@ -135,6 +135,8 @@ export class DatabaseWatch {
     const now = context.clock.now();
     await updateStatus(context, policy, (status) => {
       const { failover: record } = status;
+      // A promotion has begun since the survey.
+      if (record?.term !== policy.status?.failover?.term) return status;
       const isDue = renews && record !== undefined && now - parseTime(record.observedAt) >= RENEWAL_MS;
       return withVerdict(
         isDue ? { ...status, failover: { ...record, observedAt: rfc3339(now) } } : status,
