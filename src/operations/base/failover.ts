@@ -1,4 +1,4 @@
-// What a DataPolicy records about failover. failover/README.md has the protocol.
+// What a DataPolicy records about failover. src/operations/failover/README.md has the protocol.
 import { parseTime } from '../../base/time.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import type { PolicyStatus, StatusCondition } from './data-policy.ts';
@@ -38,7 +38,7 @@ export interface FailoverStatus {
 }
 
 /** The operator renews `observedAt` every minute. */
-export const CONDITION_EXPIRY_MS = 3 * 60_000;
+const CONDITION_EXPIRY_MS = 3 * 60_000;
 
 /** The condition `CanFailOver`, which is unknown once it has expired. Undefined if failover is off. */
 export function failoverCondition(

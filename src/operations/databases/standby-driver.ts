@@ -1,4 +1,5 @@
-// What failover needs from a database whose commits can wait for a named standby. failover/README.md has the protocol.
+// What failover needs from a database whose commits can wait for a named standby.
+// src/operations/failover/README.md has the protocol.
 import type { Reason } from '../base/reason.ts';
 import type { ExecOptions } from './driver.ts';
 
