@@ -260,6 +260,8 @@ describe.skipIf(!PROGRAM || !existsSync(PROGRAM))('PostgreSQL failover', () => {
     expect(await withLine('pg_hba.conf', 'host all')).toBe('PostgresBrokenSettings');
     expect(await withLine('pg_hba.conf', 'hostssl all all all reject')).toBeUndefined();
     expect(await withLine('postgresql.conf', 'shared_buffers = 3MB')).toBeUndefined();
+    leader.write('postgresql.conf', leader.read('postgresql.conf').replaceAll(/^shared_buffers/gm, '#'));
+    expect(await obstacleOf(leader), 'after a removal that needs a restart').toBeUndefined();
     renameSync(join(leader.data, 'pg_hba.conf'), join(leader.data, 'moved'));
     expect((await leader.report()).role).toBe('leader');
     renameSync(join(leader.data, 'moved'), join(leader.data, 'pg_hba.conf'));

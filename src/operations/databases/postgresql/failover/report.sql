@@ -6,7 +6,8 @@ select current_setting('data_directory') || E'\n' || (jsonb_build_object(
   'fsync', current_setting('fsync')::bool,
   'mounts', MOUNTS,
   'brokenFile', coalesce(
-    (select min(coalesce(sourcefile, current_setting('config_file'))) from pg_file_settings where error <> 'setting could not be applied'),
+    (select min(coalesce(sourcefile, current_setting('config_file'))) from pg_file_settings
+      where error !~ '^setting could not be applied|without restarting the server'),
     (select min(current_setting('hba_file')) from pg_hba_file_rules where type is null and (select size from pg_stat_file(current_setting('hba_file'), true)) > 0)),
   'commandLine', array(select name from pg_settings where source = 'command line'))
 || case when pg_is_in_recovery() then (select jsonb_build_object(
