@@ -42,7 +42,7 @@ function costOf({ leader, waitMs, runs }: FailoverPlan): string {
 
 function failoverLines(plan: ProtectPlan['armsFailover']): readonly string[] {
   if (plan === undefined) return [];
-  const { leader, standbys, leftOut } = plan;
+  const { leader, standbys, leftOut, probeDelay } = plan;
   const alone =
     standbys.length === 1
       ? [`If ${standbys[0]} stops, commits pause until the operator ends the wait. A second standby avoids that.`]
@@ -51,6 +51,11 @@ function failoverLines(plan: ProtectPlan['armsFailover']): readonly string[] {
     ...standbyLines(plan),
     `For failover, each commit on ${leader} will wait until ${standbys.join(' or ')} has it on disk. ${costOf(plan)}. No pod restarts.`,
     ...alone,
+    ...(probeDelay
+      ? [
+          `Its ${probeDelay.probe} adds up to ${probeDelay.seconds} s to each failover and switchover. To avoid that, lower its initialDelaySeconds.`,
+        ]
+      : []),
     ...bullets('These members cannot take over:', leftOut),
   ];
 }

@@ -2,7 +2,7 @@
 import type { KubeObject } from '../../schema/object.ts';
 import { type Context, OperationError } from '../base/context.ts';
 import { type DataPolicy, policySpec } from '../base/data-policy.ts';
-import type { StatefulSet } from '../base/observed.ts';
+import type { Container, StatefulSet } from '../base/observed.ts';
 import type { Reason } from '../base/reason.ts';
 import { MAX_STANDBYS, standbyOf, standbySetName } from '../base/standby-set.ts';
 import { accepts } from '../custody/risks.ts';
@@ -22,6 +22,15 @@ import type { FailoverPlan, ProtectOptions } from './options.ts';
 
 /** With two, the loss of one pauses no commit. */
 const DEFAULT_STANDBYS = 2;
+
+/** About as long as the rest of a failover takes. */
+const LONG_DELAY_SECONDS = 10;
+
+const probeDelayOf = (container: Container): FailoverPlan['probeDelay'] =>
+  (['startupProbe', 'readinessProbe'] as const)
+    .map((probe) => ({ probe, seconds: container[probe]?.initialDelaySeconds ?? 0 }))
+    .sort((a, b) => b.seconds - a.seconds)
+    .find(({ seconds }) => seconds >= LONG_DELAY_SECONDS);
 
 async function planOwnReplicas(reach: Reach, leader: PlacedMember, survey: Survey): Promise<FailoverPlan | Reason> {
   const { context, transport, database } = reach;
@@ -80,7 +89,9 @@ async function planFailover(
   const isSingle = database.members.every((each) => each === leader || standbyOf(each.set) !== undefined);
   if (!isSingle && asked) return standbys.NotSingleServer({});
   const count = asked ?? (policy.spec.failover?.standbys || (isSingle ? DEFAULT_STANDBYS : 0));
-  return count > 0 ? planStandbys(reach, leader, report, count) : planOwnReplicas(reach, leader, survey);
+  const plan = await (count > 0 ? planStandbys(reach, leader, report, count) : planOwnReplicas(reach, leader, survey));
+  const probeDelay = probeDelayOf(leader.container!);
+  return 'reason' in plan || probeDelay === undefined ? plan : { ...plan, probeDelay };
 }
 
 /** What a standby never has. A failover after a mere partition would lose it, although no server had crashed. */

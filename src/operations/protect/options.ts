@@ -84,6 +84,8 @@ export interface FailoverPlan {
   readonly waitMs: number | null;
   /** Why each other member cannot take over. */
   readonly leftOut: readonly Reason[];
+  /** How long the leader's probes keep a new pod out of its Services, at least. Absent if that is short. */
+  readonly probeDelay?: { readonly probe: string; readonly seconds: number };
   /** Present if the operator runs the standbys. */
   readonly runs?: {
     readonly set: string;
