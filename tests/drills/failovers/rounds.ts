@@ -1,8 +1,8 @@
 // The faults of the drill. Each hits the node that has the most leaders, and leaves nothing broken.
 import { setTimeout as pause } from 'node:timers/promises';
+import { NODES as NODE_OBJECTS } from '../../../src/client/resources.ts';
 import { type FaultyCluster, NODES } from '../../rig/failover/cluster.ts';
 import { type ArmedDatabase, STANDBYS } from '../../rig/failover/database.ts';
-import { retry } from '../../rig/waiting.ts';
 import type { Operator } from './operator.ts';
 import { STEPS, type Step, untilStep } from './steps.ts';
 
@@ -52,7 +52,7 @@ const interrupted = (kind: string, begin: typeof powerOff, step: Step, act: (sta
     const steps = await untilStep(stage.cluster, stage.hit, step);
     await act(stage);
     await stage.untilWriting();
-    await retry('the fault is healed', heal);
+    await heal();
     return steps;
   },
 });
@@ -96,6 +96,13 @@ async function cutStandby(stage: Stage, standby: string): Promise<void> {
   await heal();
 }
 
+/** A control plane that was killed forgets its faults, so this one is healed through the Node's annotation. */
+async function lastingPowerOff(stage: Stage, node: string): Promise<() => Promise<unknown>> {
+  await powerOff(stage, node);
+  const patch = { metadata: { annotations: { 'perdure.dev/failure': null } } };
+  return () => stage.cluster.client.patch(NODE_OBJECTS, node, 'merge', patch);
+}
+
 /** The pods go on running. Their Services and DNS go with the process, and a power cut outlasts it. */
 async function killControlPlane({ cluster }: Stage): Promise<void> {
   process.kill(cluster.pid, 'SIGKILL');
@@ -111,7 +118,7 @@ const atStep = (step: Step, index: number): readonly Round[] => [
   healing(step),
   interrupted('a standby loses power too', partition, step, (stage) => cutStandby(stage, STANDBYS[index % 2]!)),
   interrupted('operator killed', partition, step, ({ operator }) => operator.kill()),
-  interrupted('API server killed', powerOff, step, killControlPlane),
+  interrupted('API server killed', lastingPowerOff, step, killControlPlane),
   interrupted('sync', index % 2 === 0 ? partition : powerOff, step, (stage) =>
     applyAll(stage, index % 2 === 0 ? {} : { 'checksum/config': String(stage.turn) }),
   ),
