@@ -1,4 +1,4 @@
-// Databases that are armed for failover from the start: their record, and what their members report of it.
+// Databases that need no step to be armed for failover: their record, and what their members report of it.
 import { rfc3339 } from '../../../src/base/time.ts';
 import type { Client } from '../../../src/client/client.ts';
 import { PERSISTENT_VOLUME_CLAIMS } from '../../../src/client/resources.ts';
@@ -21,8 +21,8 @@ export async function arm(client: Client, namespace: string, set: string): Promi
     ...{ identity: set, timeline: 1, port: PORT, revision: '', observedAt: rfc3339(Date.now()) },
   };
   const policies = { ...DATA_POLICIES, namespace };
-  await client.patch(policies, set, 'merge', { spec: { failover: { enabled: true } } });
   await client.patch(policies, set, 'merge', { status: { failover } }, 'status');
+  await client.patch(policies, set, 'merge', { spec: { failover: { enabled: true } } });
 }
 
 /** The output of report.sh. */

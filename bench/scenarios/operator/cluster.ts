@@ -15,7 +15,6 @@ import { MUTATING, VALIDATING, WEBHOOK, webhooksOf } from '../../../src/operatio
 import { clusterBinding } from '../../../src/operations/operator/install/access.ts';
 import { waitFor } from '../../load.ts';
 import { root } from '../../server.ts';
-import { arm } from './armed.ts';
 import { database, MEMBERS } from './databases.ts';
 import { Gateway } from './gateway.ts';
 
@@ -103,7 +102,6 @@ async function kubeconfigOf(client: HttpClient, server: string, ca: string): Pro
 export async function withOperator<T>(
   policies: number,
   others: number,
-  isArmed: boolean,
   measure: (cluster: OperatedCluster) => Promise<T>,
 ): Promise<T> {
   const directory = new DataDirectory(mkdtempSync(join(tmpdir(), 'perdure-bench-operator-')));
@@ -124,7 +122,6 @@ export async function withOperator<T>(
     await client.create(CLUSTER_ROLE_BINDINGS, clusterBinding('perdure'));
     await pointWebhooksAt(client, port);
     await populate(client, policies, others);
-    if (isArmed) await forEach(policies, (index) => arm(client, placeOf(index).namespace, `db-${index}`));
     await untilQuiet(client);
     const { authority, serving } = credentials(directory, systemRandom, Date.now(), ['127.0.0.1']);
     const gateway = new Gateway(connection.server, connection.certificateAuthority!, serving);

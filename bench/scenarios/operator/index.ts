@@ -6,6 +6,7 @@ import { retry } from '../../../tests/rig/waiting.ts';
 import { percentile, waitFor } from '../../load.ts';
 import type { Figure, Scenario } from '../../scenario.ts';
 import { peakMiB, usage } from '../../server.ts';
+import { arm } from './armed.ts';
 import { type OperatedCluster, PATIENCE_MS, placeOf, withOperator } from './cluster.ts';
 
 const OTHERS = Number(process.env.PERDURE_BENCH_SETS ?? 10_000);
@@ -39,18 +40,23 @@ async function start(cluster: OperatedCluster, policies: number): Promise<Figure
   ];
 }
 
-/** Fails the scenario unless the operator itself finds that every database can fail over. */
-async function allArmed(cluster: OperatedCluster, policies: number): Promise<Figure[]> {
-  for (let index = 0; index < policies; index++)
-    await retry(
-      `db-${index} can fail over`,
-      async () => {
-        const condition = failoverCondition((await policyOf(cluster, index)).status ?? {}, Date.now());
-        if (condition?.status !== 'True') throw new Error(condition?.message);
-      },
-      ARMING_MS,
-    );
-  return [];
+async function untilArmed(cluster: OperatedCluster, index: number): Promise<void> {
+  const check = async (): Promise<void> => {
+    const condition = failoverCondition((await policyOf(cluster, index)).status ?? {}, Date.now());
+    if (condition?.status !== 'True') throw new Error(condition?.message);
+  };
+  await retry(`db-${index} can fail over`, check, ARMING_MS);
+}
+
+/** Arms one database after another. It fails unless the operator finds that all can fail over, also afterwards. */
+async function idleArmed(cluster: OperatedCluster, policies: number): Promise<Figure[]> {
+  for (let index = 0; index < policies; index++) {
+    await arm(cluster.client, placeOf(index).namespace, `db-${index}`);
+    await untilArmed(cluster, index);
+  }
+  const figures = await idle(cluster);
+  for (let index = 0; index < policies; index++) await untilArmed(cluster, index);
+  return figures;
 }
 
 async function idle({ gateway, operatorPid, serverPid }: OperatedCluster): Promise<Figure[]> {
@@ -143,15 +149,14 @@ const scenario = (
   name: string,
   policies: number,
   what: string,
-  phases: readonly Phase[],
-  isArmed = false,
+  phases: readonly Phase[]
 ): Scenario => ({
   name,
   what: `perdure operator with ${policies} DataPolicies beside ${OTHERS} other StatefulSets: ${what}`,
   args: ['--runtime', 'simulated', '--nodes', '0'],
   async run({ pid }) {
     if (pid === 0) return [];
-    return withOperator(policies, OTHERS, isArmed, async (cluster) => {
+    return withOperator(policies, OTHERS, async (cluster) => {
       const figures: Figure[] = [];
       for (const phase of phases) figures.push(...(await phase(cluster, policies)));
       figures.push({ name: 'peak memory', value: peakMiB(cluster.operatorPid), unit: 'MiB' });
@@ -168,5 +173,5 @@ export const operatorScenarios: readonly Scenario[] = [
     hanging,
   ]),
   scenario('operator-100', 100, 'idle cost', [start, idle]),
-  scenario('operator-100-armed', 100, 'idle cost with failover', [start, allArmed, idle, allArmed], true),
+  scenario('operator-100-armed', 100, 'idle cost with failover', [start, idleArmed]),
 ];
