@@ -29,7 +29,17 @@ export async function arm(client: Client, namespace: string, set: string): Promi
 export function failoverReportOf(pod: string, directory: string, position: number): string {
   const set = pod.replace(/-\d+$/, '');
   const names = standbysOf(set).map((member) => standbyName(member, TERM));
-  const common = { identity: set, term: TERM, version: 170002, fsync: true, commandLine: [], position, settings: set };
+  const common = {
+    identity: set,
+    term: TERM,
+    version: 170009,
+    mounts: [`${directory}/`],
+    brokenFile: null,
+    fsync: true,
+    commandLine: [],
+    position,
+    settings: set,
+  };
   const ofLeader = {
     ...{ role: 'leader', timeline: 1, port: PORT, standbyNames: `ANY 1 (${names.join()})`, ownStandbyNames: '' },
     followers: names.map((name) => ({ name, position })),
@@ -38,7 +48,7 @@ export function failoverReportOf(pod: string, directory: string, position: numbe
   };
   const ofStandby = {
     ...{ role: 'follower', name: standbyName(pod, TERM), ownName: pod, slot: null, silentMs: 0 },
-    ...{ hasSource: true, isAttached: true, isStreaming: true, isDelayed: false },
+    ...{ hasSource: true, hasPassword: false, isAttached: true, isStreaming: true, isDelayed: false },
   };
   const row = { ...common, ...(pod === `${set}-0` ? ofLeader : ofStandby) };
   return [directory, JSON.stringify(row), '0', '200000 4096', ''].join('\n');

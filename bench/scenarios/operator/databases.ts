@@ -14,7 +14,10 @@ export function database(name: string, replicas: number): object {
     name: 'postgresql',
     image: 'postgres:17',
     ports: [{ name: 'postgresql', containerPort: 5432 }],
-    env: Array.from({ length: 12 }, (_, i) => ({ name: `SETTING_${i}`, value: i % 2 ? `${name}-${i}` : 'on' })),
+    env: Array.from({ length: 12 }, (_, i) => ({
+      name: i === 0 ? 'PRIMARY_HOST' : `SETTING_${i}`,
+      value: i % 2 ? `${name}-${i}` : 'on',
+    })),
     resources: { requests: { cpu: '1m', memory: '1Mi' } },
     readinessProbe: probe,
     volumeMounts: [{ name: 'data', mountPath: DIRECTORY }],

@@ -145,12 +145,7 @@ async function hanging(cluster: OperatedCluster): Promise<Figure[]> {
 
 type Phase = (cluster: OperatedCluster, policies: number) => Promise<Figure[]>;
 
-const scenario = (
-  name: string,
-  policies: number,
-  what: string,
-  phases: readonly Phase[]
-): Scenario => ({
+const scenario = (name: string, policies: number, what: string, phases: readonly Phase[]): Scenario => ({
   name,
   what: `perdure operator with ${policies} DataPolicies beside ${OTHERS} other StatefulSets: ${what}`,
   args: ['--runtime', 'simulated', '--nodes', '0'],
