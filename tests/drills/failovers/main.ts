@@ -102,7 +102,11 @@ try {
   await cluster.up();
   operator.start(cluster);
   await Promise.all(databases.map((database) => database.start()));
-  for (let turn = Number(values['first-round']); totals.failovers < Number(values.failovers) && totals.lost === 0; turn++)
+  for (
+    let turn = Number(values['first-round']);
+    totals.failovers < Number(values.failovers) && totals.lost === 0;
+    turn++
+  )
     await play(rounds[turn % rounds.length]!, turn);
   process.exitCode = totals.lost + totals.stalls === 0 ? 0 : 1;
 } finally {
