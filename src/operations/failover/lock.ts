@@ -20,8 +20,9 @@ export interface Lock {
 
 const PROMOTIONS: readonly string[] = ['failover', 'switchover'];
 
+/** A migration has the lock of its source, whose name the policy keeps when it follows the database. */
 export const findLock = (context: Context, { namespace, policy, members }: Database): Promise<Lock | undefined> =>
-  findLockOn(context, namespace, [...setsOf(policy), ...members.map(({ set }) => nameOf(set))]);
+  findLockOn(context, namespace, [nameOf(policy), ...setsOf(policy), ...members.map(({ set }) => nameOf(set))]);
 
 export async function findLockOn(
   context: Context,

@@ -6,6 +6,7 @@ import { isStatus } from '../../../schema/status.ts';
 import { type Context, OperationError } from '../../base/context.ts';
 import type { PersistentVolumeClaim } from '../../base/observed.ts';
 import { isPlaceholder, PLACEHOLDER_CLASS } from '../../base/set-identity.ts';
+import { standbyOf } from '../../base/standby-set.ts';
 import { nameOf } from '../../workload/objects.ts';
 import { isRejection, onceQuotaAllows } from '../../workload/pods/admit.ts';
 import { claimIn, podsIn } from '../../workload/pods/claims.ts';
@@ -24,6 +25,8 @@ const QUOTA_LAG_MS = 5000;
 export async function holdClaimNames(context: Context, set: VolumeSet): Promise<void> {
   const { namespace, id, bindings } = set;
   for (const { claim } of bindings.filter((each) => !isClaimOfAny(replacedParts(set), nameOf(each.claim)))) {
+    // No manifest starts the operator's standbys, and those of the next workload may need the same names.
+    if (standbyOf(claim) !== undefined) continue;
     // A full quota would reject the request before the name is found to be taken.
     if ((await claimIn(context, namespace, nameOf(claim))) !== null) continue;
     const metadata = { name: nameOf(claim), labels: { [VOLUME_SET_LABEL]: id }, annotations: KEPT };

@@ -1,10 +1,11 @@
 select 'identity', to_hex(system_identifier) from pg_control_system();
+-- The operator keeps the login of its standbys up to date itself.
 select 'account', encode(convert_to(rolname, getdatabaseencoding()), 'hex'), '00', rolcanlogin::int,
   encode(convert_to(json_build_object('password', rolpassword, 'until', coalesce(rolvaliduntil, 'infinity') at time zone 'UTC')::text, 'SQL_ASCII'), 'hex'),
   (select string_agg(case when has then '' else 'no' end || attribute, ' ')
     from unnest(array['superuser', 'inherit', 'createrole', 'createdb', 'replication', 'bypassrls'],
       array[rolsuper, rolinherit, rolcreaterole, rolcreatedb, rolreplication, rolbypassrls]) attributes (attribute, has)) || ' connection limit ' || rolconnlimit
-from pg_authid where rolname !~ '^pg_';
+from pg_authid where rolname !~ '^(pg_|perdure_standby$)';
 select 'object', hex, hex from (select encode(convert_to(rolname, getdatabaseencoding()), 'hex') as hex from pg_roles) roles;
 with @memberships@
 select 'privilege', holder, what, holder, holder from (
@@ -16,7 +17,7 @@ select 'privilege', holder, what, holder, holder from (
     union all
     select 'parameter/' || md5(pg_describe_object(classid, objid, 0)) from pg_shdepend
     where classid = to_regclass('pg_parameter_acl') and refobjid = pg_roles.oid
-  ) own (what)
+  ) own (what) where rolname <> 'perdure_standby'
 ) held;
 -- The files and settings that decide who can connect, if the data directory has them.
 select 'file', encode(convert_to(path, getdatabaseencoding()), 'hex'), encode(pg_read_binary_file(path), 'hex')

@@ -94,6 +94,8 @@ export class DatabaseWatch {
     if (report !== undefined && !this.#isInDoubt(record)) return this.#arm(reach, survey, report);
     if (record !== undefined && !suspicion?.isLost)
       await this.#report(context, policy, verdictOn(survey, record, clock.now()));
+    // Nothing can be done for a database of which no member answers, and many such would keep the operator busy.
+    if (report === undefined && survey.standbys.every((each) => each.report === undefined)) return SURVEY_MS.unarmed;
     return suspicion === undefined || suspicion.isLost ? PULSE_MS : SOON_MS;
   }
 

@@ -2,7 +2,7 @@ select 'directory', current_setting('data_directory');
 select 'version', split_part(current_setting('server_version'), ' ', 1);
 select 'holds', 'account ' || rolname, md5(concat_ws(' ', rolsuper, rolinherit, rolcreaterole, rolcreatedb, rolcanlogin, rolreplication,
   rolbypassrls, rolconnlimit, rolpassword, extract(epoch from rolvaliduntil)::float8))
-from pg_authid where rolname !~ '^pg_';
+from pg_authid where rolname !~ '^(pg_|perdure_standby$)';
 select 'holds', 'a pg_hba.conf rule that accepts the MD5 password of ' || rolname, '' from pg_authid
 where rolcanlogin and rolpassword like 'md5%' and exists (select from pg_hba_file_rules
   where type <> 'local' and auth_method in ('md5', 'password', 'trust') and address not in ('127.0.0.1', '::1'));
