@@ -46,7 +46,9 @@ export async function restoreManagers({ client }: Context, namespace: string, ob
 /** Makes the controllers of an object look at it again, if they have lost a race and would wait for their next retry. */
 export async function nudge({ client }: Context, target: Target, name: string): Promise<void> {
   for (const value of ['', null])
-    await client.patch(target, name, 'merge', { metadata: { labels: { 'perdure.dev/retry': value } } }).catch(nullIfMissing);
+    await client
+      .patch(target, name, 'merge', { metadata: { labels: { 'perdure.dev/retry': value } } })
+      .catch(nullIfMissing);
 }
 
 const CONFLICT_RETRIES = 5;
