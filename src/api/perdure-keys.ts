@@ -109,6 +109,7 @@ export const PERDURE_KEYS: readonly PerdureKey[] = [
     ['suspended-by-migration', 'BackupSchedule', '`true`', 'The way back from an operator resumes this schedule.', 'reference/migrations.md#what-is-applied'],
     ['upgrade', 'StatefulSet', 'JSON', 'The images, backup and former update strategy of an unfinished upgrade.', 'upgrade.md#go-back'],
     ['failover', 'StatefulSet', 'JSON', 'Its commits may wait for standbys. The operator ends that wait once no DataPolicy asks for it.', 'failover.md#turn-it-off'],
+    ['replication-rule', 'Pod', '`added`', 'Is in the values that `protect --failover` prints for some charts, so that the server restarts with its new rule.', 'failover.md'],
     ['standby-digest', 'the standbys that the operator runs, and their objects', 'a hash', 'What the operator last wrote.', 'reference/failover.md#the-operators-standbys'],
     ['standby-verifier', 'Service', 'a SCRAM verifier', "Checks the standbys' password, and does not reveal it.", 'reference/failover.md#the-operators-standbys'],
     ['recreating', 'StatefulSet', '`true`', 'Some pods are not updated yet.', 'recreate.md#how-it-works'],

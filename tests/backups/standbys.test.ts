@@ -54,10 +54,13 @@ describe.skipIf(!canRun || !hasPostgres)('a single server with failover', { time
   it('fails over without a loss, and its log continues', async () => {
     await db.run('backup', 'sts/db', store());
     const { spec } = await db.kube.json(['get', 'pod', 'db-0']);
+    const volume = async () => `pv/${(await db.kube.json(['get', 'pvc', 'data-db-0'])).spec.volumeName}`;
+    await db.kube.ok(['patch', await volume(), '-p', '{"spec":{"persistentVolumeReclaimPolicy":"Retain"}}']);
     await site.perdure.command(['fault', 'inject', 'partition', `node/${spec.nodeName}`]);
     await until('it has failed over', async () => (await db.status()).failover.timeline === 2);
     await site.perdure.command(['fault', 'heal', '--all']);
     await db.settled();
+    expect((await db.kube.json(['get', await volume()])).spec.persistentVolumeReclaimPolicy).toBe('Retain');
     const acknowledged = db.writer.writes.map(({ n }) => String(n));
     const at = new Date().toISOString();
     await db.run('backup', 'sts/db', store(), '--log');

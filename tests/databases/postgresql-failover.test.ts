@@ -64,6 +64,25 @@ describe.skipIf(!PROGRAM || !existsSync(PROGRAM))('PostgreSQL failover', () => {
     expect(await standby.report()).toMatchObject({ name: A, isAttached: true, isStreaming: true, obstacle: null });
   });
 
+  it('does not begin to wait while a session may have inherited asynchronous commits', async () => {
+    const leader = await startLeader(template);
+    const step = { term: 1, names: [A], ...KEEP };
+    await leader.sql('alter database postgres set synchronous_commit = off');
+    const session = leader.sql('select pg_sleep(600)').catch(() => {});
+    const sleeping = "from pg_stat_activity where wait_event = 'PgSleep'";
+    await leader.until(`exists (select ${sleeping})`);
+    await leader.sql('alter database postgres reset synchronous_commit');
+    await leader.until("pg_stat_get_tuples_deleted('pg_db_role_setting'::regclass) > 0");
+    expect(await obstacleOf(leader)).toBeUndefined();
+    await expect(driver.waitFor(leader.exec, step)).rejects.toThrow('Reconnect them');
+    expect(await leader.report()).toMatchObject({ waitsFor: [] });
+
+    await leader.sql(`select pg_terminate_backend(pid) ${sleeping}`);
+    await session;
+    await driver.waitFor(leader.exec, step);
+    expect(await leader.report()).toMatchObject({ waitsFor: [A] });
+  });
+
   it('fences the leader across restarts, refuses older terms, and logs no password', async () => {
     const [leader, a, b] = await armed([A, B]);
     await driver.detach(a.exec, { term: 2, name: A });

@@ -54,6 +54,8 @@ const NOT_SIMULATED = {
   'held-by-policy': 'needs members that report their data; tests/data covers it',
   'unfinished-operation': 'needs a killed command; tests/sequences follows its advice',
   'no-operator': 'Perdure always runs its own policy controller; tests/cluster/why.test.ts covers it',
+  'cannot-fail-over':
+    'needs members that replicate; tests/databases/postgresql-failover.test.ts has the steps of its fix',
   'claim-blocks-creation': 'lasts for a moment only',
   'claim-provisioning': 'its fix restarts Perdure',
   'claim-full': 'simulated volumes do not fill up',

@@ -22,6 +22,7 @@ const CAUSES: Readonly<Record<string, readonly [CheckSeverity, string]>> = {
   'budget-overlap': ['warning', 'Several PodDisruptionBudgets select the same pod, so it cannot be evicted'],
   'budget-unsynced': ['warning', 'The disruption controller cannot compute the status of the PodDisruptionBudget'],
   'budget-zero': ['warning', 'The PodDisruptionBudget can never allow an eviction'],
+  'cannot-fail-over': ['warning', 'Failover is on, but no standby is known to be able to take over'],
   'claim-blocks-creation': ['warning', 'A claim prevents a pod from being created'],
   'claim-full': ['warning', 'A volume is out of space or inodes, or nearly so'],
   'claim-lost': ['warning', "A claim's PersistentVolume no longer exists"],

@@ -49,7 +49,8 @@ export const unfit = reasons({
     `its own settings make commits wait for ${p.name}, which is no member, and failover would override them`,
   NotQueried: (p: { error: string }) => `it cannot be queried (${p.error})`,
   NotAStandby: () => 'it is not a standby',
-  OtherDatabase: () => 'it has the data of another database',
+  OtherDatabase: () =>
+    'it has the data of another database, perhaps its only copy. If that data is not needed, delete its claim and its pod',
   Leaving: () => 'its pod or its claim is being deleted',
   SameNode: (p: { node: string }) => `it shares node ${p.node} with the leader`,
   OtherLayout: () => "its data directory has another path on its volume than the leader's",

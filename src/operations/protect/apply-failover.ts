@@ -42,6 +42,7 @@ async function readArming(context: Context, options: ProtectOptions, name: strin
   return {
     canFailOver: condition?.status === 'True',
     isWhole: areUp && isRecorded,
+    isUnhealthy: status.conditions?.some((each) => each.type === 'Healthy' && each.status === 'False') === true,
     message: condition?.message ?? 'no operator has checked it',
     lack,
   };
@@ -65,8 +66,10 @@ async function untilArmed(
       if (lack?.reason === 'StandbyStarting') movedAt = clock.monotonic();
       const limitMs = canFailOver && lack?.reason === 'StandbyUnschedulable' ? PLACEMENT_MS : STALL_MS;
       const hasStalled = clock.monotonic() - movedAt > limitMs;
-      if (canFailOver && (isWhole || hasStalled)) return null;
-      const why = lack?.message ?? (canFailOver ? 'a further standby is catching up' : message);
+      // Arming reconnects the standbys, and the policy's last look may have caught them in between.
+      const awaitsHealth = seen.isUnhealthy && clock.monotonic() - movedAt < PLACEMENT_MS;
+      if (canFailOver && ((isWhole && !awaitsHealth) || hasStalled)) return null;
+      const why = lack?.message ?? (canFailOver ? 'the standbys are catching up' : message);
       if (hasStalled) throw new OperationError(why);
       return why;
     },

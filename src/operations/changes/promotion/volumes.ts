@@ -4,7 +4,7 @@ import { OperationError } from '../../base/context.ts';
 import type { PersistentVolumeClaim } from '../../base/observed.ts';
 import { withStates } from '../../custody/decide.ts';
 import { updateLedger } from '../../custody/ledger.ts';
-import { bindingOf, successorOf } from '../../custody/swap/bindings.ts';
+import { bindingOf, inheritingRetain, successorOf } from '../../custody/swap/bindings.ts';
 import { rebind, reserveFor, retain, volumeOf } from '../../custody/swap/rebind.ts';
 import { runSwap } from '../../custody/swap/run-swap.ts';
 import { newSetId } from '../../custody/swap/swap.ts';
@@ -38,12 +38,13 @@ export async function planSwap({ context, options }: Run, leader: PlacedMember, 
     reason,
     workload: detached(leader.set),
   } as const;
+  const outgoing = bindingOf(successorOf(own), oldVolume, own);
   const swap: Swap<VolumeSet> = {
-    outgoing: { ...common, id: newSetId(context, 'old'), bindings: [bindingOf(successorOf(own), oldVolume, own)] },
+    outgoing: { ...common, id: newSetId(context, 'old'), bindings: [outgoing] },
     incoming: {
       ...common,
       id: newSetId(context, 'new'),
-      bindings: [bindingOf(withSpecOf(own, other), newVolume, other)],
+      bindings: inheritingRetain([bindingOf(withSpecOf(own, other), newVolume, other)], [outgoing]),
     },
   };
   return { swap, nextClaim: bindingOf(withSpecOf(other, own), oldVolume, own).claim };

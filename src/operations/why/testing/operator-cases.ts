@@ -37,7 +37,32 @@ const HOLD = {
   lastRefusedAt: ago(30),
 };
 
+function withFailover(status: string, reason: string, message: string, checkedSecondsAgo: number): Observed {
+  const conditions = [{ type: 'CanFailOver', status, reason, message }];
+  const observed = policy({ phase: 'Settled', conditions, failover: { observedAt: ago(checkedSecondsAgo) } });
+  return { ...healthy(), policies: [{ ...observed, spec: { failover: { enabled: true } } }] };
+}
+
 export const OPERATOR_CASES: readonly Case[] = [
+  {
+    name: 'a lost leader that the operator may not replace',
+    subject,
+    world: withFailover('False', 'LeaderLost', 'web-1 may have commits that no other standby has', 10),
+    path: ['cannot-fail-over'],
+    state: 'blocked',
+    reason: 'CannotFailOver',
+    says: 'it cannot fail over: web-1 may have commits that no other standby has',
+  },
+  {
+    name: 'a failover that no operator has checked lately',
+    subject,
+    world: withFailover('True', 'Armed', 'armed', 600),
+    path: ['cannot-fail-over'],
+    state: 'warned',
+    reason: 'CannotFailOver',
+    says: `it is not known to be able to fail over: no operator has checked it since ${ago(600)}`,
+    never: 'lost-commits',
+  },
   {
     name: 'operator replicas that share a node',
     subject,

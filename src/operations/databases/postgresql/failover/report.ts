@@ -40,7 +40,7 @@ const why = reasons({
   PostgresSettingOnCommandLine: (p: { setting: string }) =>
     `${p.setting} is on the server's command line, where Perdure cannot override it. Remove that argument from your manifest or values`,
   PostgresAsynchronous: (p: { scope: string }) =>
-    `synchronous_commit is not "on" for ${p.scope}, so a failover could lose acknowledged commits. Set it to on`,
+    `synchronous_commit is not "on" for ${p.scope}, so a failover could lose acknowledged commits. Set it to on, and reconnect its clients`,
   PostgresLogicalSlot: (p: { slot: string }) =>
     `a failover would lose the logical replication slot ${p.slot}, and its consumer could miss changes`,
   PostgresStrongerWait: (p: { needed: number }) =>
