@@ -67,6 +67,15 @@ describe.skipIf(!canRun || !IMAGES.every(canBuild))('standbys follow', { timeout
     await db.sql('alter system reset wal_keep_size; select pg_reload_conf()');
   });
 
+  it('a new tablespace', async () => {
+    await db.kube.ok(['exec', 'db-0', '--', 'mkdir', '/data/space']);
+    await db.sql("create tablespace space location '/data/space'");
+    const has = async (ordinal: number) =>
+      (await db.sql("select count(*) from pg_tablespace where spcname = 'space'", db.standby(ordinal))) === '1';
+    for (const ordinal of [0, 1]) await until('a standby has it', () => has(ordinal), 600_000);
+    await db.sql('drop tablespace space');
+  });
+
   it('a restore in place', async () => {
     await db.run('backup', 'sts/db', store());
     await db.sql('create table later ()');

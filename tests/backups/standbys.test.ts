@@ -51,6 +51,13 @@ describe.skipIf(!canRun || !hasPostgres)('a single server with failover', { time
     await until('a standby has them', async () => (await db.sql(query, db.standby(1))) === '7MB|1');
   });
 
+  it('puts back a wait that has been removed from the configuration', async () => {
+    await db.sql('alter system reset synchronous_standby_names');
+    const saved = "select count(*) from pg_file_settings where setting like 'ANY 1 (perdure%'";
+    await until('it is back', async () => (await db.sql(saved)) === '1');
+    await db.settled();
+  });
+
   it('fails over without a loss, and its log continues', async () => {
     await db.run('backup', 'sts/db', store());
     const { spec } = await db.kube.json(['get', 'pod', 'db-0']);

@@ -83,6 +83,18 @@ describe.skipIf(!PROGRAM || !existsSync(PROGRAM))('PostgreSQL failover', () => {
     expect(await leader.report()).toMatchObject({ waitsFor: [A] });
   });
 
+  it.each([
+    'reset all',
+    "set synchronous_standby_names = ''",
+    'set synchronous_commit = local',
+  ])('does not trust a wait that the next reload would end: alter system %s', async (edit) => {
+    const leader = await startLeader(template);
+    await driver.waitFor(leader.exec, { term: 1, names: [A], ...KEEP });
+    expect(await obstacleOf(leader)).toBeUndefined();
+    await leader.sql(`alter system ${edit}`);
+    expect(await leader.report()).toMatchObject({ waitsFor: [A], obstacle: { reason: expect.any(String) } });
+  });
+
   it('fences the leader across restarts, refuses older terms, and logs no password', async () => {
     const [leader, a, b] = await armed([A, B]);
     await driver.detach(a.exec, { term: 2, name: A });

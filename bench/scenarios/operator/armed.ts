@@ -41,7 +41,9 @@ export function failoverReportOf(pod: string, directory: string, position: numbe
     settings: set,
   };
   const ofLeader = {
-    ...{ role: 'leader', timeline: 1, port: PORT, standbyNames: `ANY 1 (${names.join()})`, ownStandbyNames: '' },
+    ...{ role: 'leader', timeline: 1, port: PORT, ownStandbyNames: '' },
+    standbyNames: `ANY 1 (${names.join()})`,
+    nextStandbyNames: `ANY 1 (${names.join()})`,
     followers: names.map((name) => ({ name, position })),
     ...{ hasWaitingCommits: false, isWritingLog: false, isNew: false, retainsLog: false },
     ...{ logicalSlot: null, asynchronous: null, unloadedFile: null },

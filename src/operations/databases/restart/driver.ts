@@ -23,6 +23,8 @@ export interface RestartDriver {
   readonly logRemoved?: RegExp;
   /** What a follower logs if it has received log that its new leader never had. */
   readonly logForked?: RegExp;
+  /** What a follower logs before it exits, if only a new copy gets it past a record of the log. */
+  readonly cannotReplay?: RegExp;
   /** For a server that may start with other data, and then overwrite the data that it had. */
   readonly copies?: DataCopies;
   /** For a server whose latest writes may be only in its memory, because its volume is full. */

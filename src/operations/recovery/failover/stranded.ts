@@ -1,4 +1,4 @@
-// Rebuilds a standby that can no longer follow its leader, because the log that it needs is gone. Its old volume is kept.
+// Rebuilds a standby that can no longer follow its leader, because it lacks or cannot replay its log. Its old volume is kept.
 
 import { policySpec } from '../../base/data-policy.ts';
 import { isReady } from '../../base/facts/pod-facts.ts';
@@ -11,6 +11,7 @@ import type { Lock } from '../../failover/lock.ts';
 import { ask, type Reach } from '../../failover/observe.ts';
 import { mayFollow } from '../../policy/succession/following.ts';
 import { nameOf } from '../../workload/objects.ts';
+import { stateOf } from '../../workload/pods/stuck.ts';
 
 /** A standby may still get the log from an archive, and then its position advances. */
 const STANDSTILL_MS = 30_000;
@@ -22,13 +23,15 @@ interface Sighting {
   readonly since: number;
 }
 
+const keepsCrashing = ({ pod }: PlacedMember): boolean => stateOf(pod, []).state === 'failed';
+
 async function logsThatItCannotFollow({ context, database }: Reach, member: PlacedMember): Promise<boolean> {
   const { client, clock } = context;
-  const { logRemoved, logForked } = restartOf(database.profile.name);
+  const { logRemoved, logForked, cannotReplay } = restartOf(database.profile.name);
   const request = { namespace: database.namespace, pod: member.name, container: member.container?.name ?? '' };
   if (client.logs === undefined) return false;
   const text = await withKubeletTimeout(clock, client.logs({ ...request, tailLines: LAST_LINES })).catch(() => '');
-  return [logRemoved, logForked].some((pattern) => pattern?.test(text));
+  return (keepsCrashing(member) ? [cannotReplay] : [logRemoved, logForked]).some((pattern) => pattern?.test(text));
 }
 
 export class StrandedStandbys {
@@ -51,16 +54,20 @@ export class StrandedStandbys {
     if (resumed) await rebuild(resumed);
     if (lock !== undefined || record === undefined || recordsLoss(history) || policySpec(policy).paused) return false;
     const isRecorded = (name: string): boolean => record.standbys.some(({ member }) => member === name);
-    const outside = members.filter(
-      ({ name, pod }) => name !== record.leader && !isRecorded(name) && pod && isReady(pod),
-    );
-    const stranded = await this.#standingStill(reach, outside, record.identity);
+    const outside = members.filter(({ name }) => name !== record.leader && !isRecorded(name));
+    const running = outside.filter(({ pod }) => pod !== null && isReady(pod));
+    const stranded = [
+      ...(await this.#standingStill(reach, running, record.identity)),
+      ...outside.filter(keepsCrashing),
+    ];
     const leader = memberNamed(database, record.leader);
     for (const member of stranded) {
       const copiesItself = () => mayFollow(context.client, member.set);
       if (leader === undefined || !(await logsThatItCannotFollow(reach, member)) || !(await copiesItself())) continue;
       const report = await ask(reach, leader).ended;
       if (report instanceof Error || report.role !== 'leader' || report.identity !== record.identity) break;
+      // A new copy may then fail in the same way, as with a tablespace outside the volume.
+      if (report.obstacle !== null) break;
       this.#sightings.delete(member.name);
       await rebuild(member);
       return true;

@@ -32,6 +32,8 @@ else jsonb_build_object(
   'timeline', ('x' || substr(pg_walfile_name(pg_current_wal_insert_lsn()), 1, 8))::bit(32)::int,
   'port', current_setting('port')::int,
   'standbyNames', current_setting('synchronous_standby_names'),
+  'nextStandbyNames', coalesce((select setting from pg_file_settings
+    where lower(name) = 'synchronous_standby_names' order by seqno desc limit 1), ''),
   'ownStandbyNames', coalesce((select setting from pg_file_settings
     where lower(name) = 'synchronous_standby_names' and setting not like 'ANY 1 (perdure\_%' order by seqno desc limit 1), ''),
   'followers', array(select jsonb_build_object('name', application_name, 'position', flush_lsn - '0/0') from pg_stat_replication

@@ -16,6 +16,8 @@ interface CommonRow {
 type LeaderRow = CommonRow &
   Omit<LeaderReport, 'directory' | 'obstacle' | 'waitsFor' | 'ownWait'> & {
     readonly standbyNames: string;
+    /** What a reload or a restart would make of `standbyNames`. */
+    readonly nextStandbyNames: string;
     readonly ownStandbyNames: string;
     readonly logicalSlot: string | null;
     /** A role, a database, a subscription or the server, if its commits do not wait until a standby has flushed them. */
@@ -41,6 +43,8 @@ const why = reasons({
     `${p.setting} is on the server's command line, where Perdure cannot override it. Remove that argument from your manifest or values`,
   PostgresAsynchronous: (p: { scope: string }) =>
     `synchronous_commit is not "on" for ${p.scope}, so a failover could lose acknowledged commits. Set it to on, and reconnect its clients`,
+  PostgresWaitRemoved: () =>
+    'its configuration files no longer have the wait for standbys, so a reload would end it unseen. The operator puts it back',
   PostgresLogicalSlot: (p: { slot: string }) =>
     `a failover would lose the logical replication slot ${p.slot}, and its consumer could miss changes`,
   PostgresStrongerWait: (p: { needed: number }) =>
@@ -78,7 +82,10 @@ function commonObstacle(row: CommonRow, outside: string | undefined, setting: st
   return commandLine.includes(setting) ? why.PostgresSettingOnCommandLine({ setting }) : null;
 }
 
-function leaderObstacle({ version, asynchronous, logicalSlot, ownStandbyNames }: LeaderRow): Reason | null {
+function leaderObstacle(row: LeaderRow): Reason | null {
+  const { version, asynchronous, logicalSlot, ownStandbyNames, standbyNames, nextStandbyNames } = row;
+  // The wait is the fence, and must also hold if a leader that is cut off reloads or restarts.
+  if (standbyNames.startsWith(OUR_WAIT) && !nextStandbyNames.startsWith(OUR_WAIT)) return why.PostgresWaitRemoved({});
   const major = Math.floor(version / 10_000);
   const safeMinor = FIRST_SAFE_MINOR[major] ?? 0;
   if (version % 10_000 < safeMinor) return why.PostgresSkipsWait({ fixedIn: `${major}.${safeMinor}` });

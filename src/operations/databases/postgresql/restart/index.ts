@@ -17,6 +17,7 @@ export const postgresqlRestarts: Restarts = {
       keepLog,
       logRemoved,
       logForked: /new timeline \d+ forked off current database system timeline/,
+      cannotReplay: /FATAL: +(directory ".*" does not exist|recovery aborted because of insufficient parameter)/,
       unreplicated,
       standbys: postgresqlStandbys,
       standbySet: postgresqlStandbySet,
