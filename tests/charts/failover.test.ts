@@ -193,8 +193,8 @@ for (const [name, subject] of Object.entries(FAILOVER_SUBJECTS))
     });
 
     if (subject.needsValues)
-      it('can be installed anew with the changed values', async () => {
-        const fresh = await install(cluster, `${name}-anew`, { ...subject, values: release.values });
+      it('installs from scratch with the changed values', async () => {
+        const fresh = await install(cluster, `${name}-fresh`, { ...subject, values: release.values });
         expect(await behaviourOf(fresh)).toMatchObject({ rules: behaviour.rules, initRuns: behaviour.initRuns });
       });
   });

@@ -11,7 +11,9 @@ const home = mkdtempSync(join(tmpdir(), 'perdure-drill-'));
 afterAll(() => rmSync(home, { recursive: true, force: true }));
 
 const policy = {
-  ...{ apiVersion: 'perdure.dev/v1alpha1', kind: 'DataPolicy', metadata: { name: 'db' } },
+  apiVersion: 'perdure.dev/v1alpha1',
+  kind: 'DataPolicy',
+  metadata: { name: 'db' },
   spec: { failover: { enabled: true, standbys: 2 } },
 };
 

@@ -17,8 +17,16 @@ export async function arm(client: Client, namespace: string, set: string): Promi
     return { member, name: standbyName(member, TERM), claimUid: claim.metadata.uid! };
   });
   const failover: FailoverStatus = {
-    ...{ leader: `${set}-0`, term: TERM, firstTerm: TERM, armed: true, standbys: await Promise.all(standbys) },
-    ...{ identity: set, timeline: 1, port: PORT, revision: '', observedAt: rfc3339(Date.now()) },
+    leader: `${set}-0`,
+    term: TERM,
+    firstTerm: TERM,
+    armed: true,
+    standbys: await Promise.all(standbys),
+    identity: set,
+    timeline: 1,
+    port: PORT,
+    revision: '',
+    observedAt: rfc3339(Date.now()),
   };
   const policies = { ...DATA_POLICIES, namespace };
   await client.patch(policies, set, 'merge', { status: { failover } }, 'status');
@@ -41,16 +49,32 @@ export function failoverReportOf(pod: string, directory: string, position: numbe
     settings: set,
   };
   const ofLeader = {
-    ...{ role: 'leader', timeline: 1, port: PORT, ownStandbyNames: '' },
+    role: 'leader',
+    timeline: 1,
+    port: PORT,
+    ownStandbyNames: '',
     standbyNames: `ANY 1 (${names.join()})`,
     nextStandbyNames: `ANY 1 (${names.join()})`,
     followers: names.map((name) => ({ name, position })),
-    ...{ hasWaitingCommits: false, isWritingLog: false, isNew: false, retainsLog: false },
-    ...{ logicalSlot: null, asynchronous: null, unloadedFile: null },
+    hasWaitingCommits: false,
+    isWritingLog: false,
+    isNew: false,
+    retainsLog: false,
+    logicalSlot: null,
+    asynchronous: null,
+    unloadedFile: null,
   };
   const ofStandby = {
-    ...{ role: 'follower', name: standbyName(pod, TERM), ownName: pod, slot: null, silentMs: 0 },
-    ...{ hasSource: true, hasPassword: false, isAttached: true, isStreaming: true, isDelayed: false },
+    role: 'follower',
+    name: standbyName(pod, TERM),
+    ownName: pod,
+    slot: null,
+    silentMs: 0,
+    hasSource: true,
+    hasPassword: false,
+    isAttached: true,
+    isStreaming: true,
+    isDelayed: false,
   };
   const row = { ...common, ...(pod === `${set}-0` ? ofLeader : ofStandby) };
   return [directory, JSON.stringify(row), '0', '200000 4096', ''].join('\n');

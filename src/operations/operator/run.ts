@@ -87,7 +87,12 @@ export async function runOperator(options: OperatorOptions): Promise<void> {
     void election.resign();
   };
   const election = new LeaderElection({
-    ...{ client, clock, namespace, name: LEASE, identity, ...LEASE_TIMES },
+    client,
+    clock,
+    namespace,
+    name: LEASE,
+    identity,
+    ...LEASE_TIMES,
     onStarted() {
       log(`managing the DataPolicies of ${clusterName}`);
       term = startTerm({

@@ -210,7 +210,8 @@ export class Database {
 
   /** Gives the stopped leader a stopped member's disk. That member gets the leader's, or an empty one. */
   giveToLeader(member: string, isExchange: boolean): void {
-    const [own, other] = [this.#copyOf(this.leader ?? ''), this.#copyOf(member)];
+    const own = this.#copyOf(this.leader ?? '');
+    const other = this.#copyOf(member);
     for (const copy of [own, other]) if (copy.podUid !== null) this.ended(copy.name, copy.podUid);
     [own.end, other.end] = [other.end, isExchange ? own.end : 0];
     this.#updateWriteState();

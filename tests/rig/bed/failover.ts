@@ -19,7 +19,7 @@ export const SAFE_PLACEMENT = {
   tolerations: [{ key: SAFE_TAINT }],
   nodeSelector: { 'kubernetes.io/hostname': SAFE_NODE },
 };
-const WRITER = join(root, 'tests/rig/writers/write-anew.py');
+const WRITER = join(root, 'tests/rig/writers/write-reconnecting.py');
 const SETTLE_MS = 5 * 60_000;
 
 const networkOf = (node: string) => `--net=/run/netns/${process.env.PERDURE_BED ?? 'perdure-bed'}-${node}`;

@@ -118,10 +118,11 @@ async function choose(run: Run, order: Order, promotion: Promotion, detached: re
     throw new OperationError(`another standby has more of the log than ${listed(candidates)}, and cannot take over`);
   const { member, position } = chosen;
   const old = leaderReportIn(survey);
-  const since = { term: promotion.term, since: old?.position ?? 0 };
-  const hasSeenShutdown = (): Promise<boolean> =>
-    whileAnswering(run, database, member, database.driver.hasSeenShutdown(execOn(run, database, member), since));
-  const isReusable = isPlanned && !old?.retainsLog && (await hasSeenShutdown());
+  const hasSeenShutdown = (since: number): Promise<boolean> => {
+    const asking = database.driver.hasSeenShutdown(execOn(run, database, member), { term: promotion.term, since });
+    return whileAnswering(run, database, member, asking);
+  };
+  const isReusable = isPlanned && old !== undefined && !old.retainsLog && (await hasSeenShutdown(old.position));
   const leader = memberNamed(database, promotion.leader)!;
   const { swap, nextClaim } = await planSwap(run, leader, memberNamed(database, member)!, promotion.reason);
   const successor = {

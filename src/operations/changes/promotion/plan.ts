@@ -75,7 +75,7 @@ function untilFollowing(run: Run, policy: DataPolicy, name: string): Promise<voi
 
 async function carryOut(run: Run, to: string | undefined, planned: Order): Promise<void> {
   const order = await orderFor(run, to);
-  // A leader that has been lost since the plan is replaced all the same, because the lock keeps the operator from it.
+  // A leader that has been lost since the plan is still replaced, because the lock keeps the operator from it.
   const hasChanged = order.isPlanned ? !planned.isPlanned : order.isForced !== planned.isForced;
   if (hasChanged) refuse(`the state of ${order.record.leader} has changed. Run this again`);
   if (order.isForced)

@@ -33,7 +33,9 @@ export function placedMembers({ history }: World, set: StatefulSet, profile: Dat
     const claim =
       secondClaim === undefined ? history.now(`core/persistentvolumeclaims/${namespace}/${claimName}`) : null;
     return {
-      ...{ name, set, pod },
+      name,
+      set,
+      pod,
       isFirst: index === 0,
       container: containerFor(set, profile, pod?.spec.containers),
       claim: claim as PersistentVolumeClaim | null,

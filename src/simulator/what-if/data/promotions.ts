@@ -197,7 +197,13 @@ export class Promotions {
     const isFresh = now - parseTime(status.failover?.observedAt) < RENEWAL_MS;
     if (isFresh && failoverCondition(status, now)?.message === why.message) return;
     const record: FailoverStatus = {
-      ...{ term: 1, firstTerm: 1, identity: '', timeline: 1, port: 0, revision: '', standbys: [] },
+      term: 1,
+      firstTerm: 1,
+      identity: '',
+      timeline: 1,
+      port: 0,
+      revision: '',
+      standbys: [],
       leader: this.#o.database.leader ?? '',
       armed: this.isArmed,
       observedAt: rfc3339(now),

@@ -4,7 +4,7 @@ holds 'not pg_is_in_recovery()' || fail 'it is a standby'
 # A session keeps the synchronous_commit that its role or database had at its login, and no view shows that value. So
 # if those settings have ever been changed, every session must be younger than their catalog's file.
 catalog="'pg_db_role_setting'::regclass"
-was_changed="not current_setting('track_counts')::bool or pg_stat_get_tuples_updated($catalog) + pg_stat_get_tuples_deleted($catalog) > 0"
+never_changed="current_setting('track_counts')::bool and pg_stat_get_tuples_updated($catalog) + pg_stat_get_tuples_deleted($catalog) = 0"
 require_new_sessions() {
   older=$(sql -c "select count(*) || ' sessions from before ' || max(changed)
     from pg_stat_activity, (select (pg_stat_file(pg_relation_filepath($catalog))).modification + '1s') file (changed)
@@ -12,7 +12,7 @@ require_new_sessions() {
       and pid not in (select pid from pg_locks where locktype = 'advisory' and classid = 1885696612)")
   [ -z "$older" ] || fail "$older may have an earlier synchronous_commit of their role or database. Reconnect them"
 }
-if [ -n "$STEP_NAMES" ] && ! grep -Eq "^$OUR_WAIT" postgresql.auto.conf && holds "$was_changed"; then
+if [ -n "$STEP_NAMES" ] && ! grep -Eq "^$OUR_WAIT" postgresql.auto.conf && ! holds "$never_changed"; then
   require_new_sessions
   # Only a checkpoint brings the file's time up to date.
   sql -c checkpoint
