@@ -98,9 +98,10 @@ describe.skipIf(!PROGRAM || !existsSync(PROGRAM))('PostgreSQL failover', () => {
 
   it('tells a new database from the recorded one without a server', async () => {
     const leader = await startLeader(template);
-    const { identity, directory } = await leader.report();
+    const { identity, directory, createdAt: since } = await leader.report();
     leader.stop();
-    const startsEmpty = (changes) => driver.startsEmpty(leader.exec, { identity, directory, ...changes });
+    const startsEmpty = (changes) => driver.startsEmpty(leader.exec, { identity, directory, since, ...changes });
+    expect(await startsEmpty({ identity: '1', since: since + 1000 }), 'one from an earlier pod').toBe(false);
     expect(await startsEmpty({})).toBe(false);
     expect(await startsEmpty({ identity: '1' })).toBe(true);
     expect(await startsEmpty({ directory: `${directory}/none` })).toBe(true);
@@ -146,6 +147,15 @@ describe.skipIf(!PROGRAM || !existsSync(PROGRAM))('PostgreSQL failover', () => {
     expect((await standby.report()).position).toBeGreaterThan((await leader.report()).position);
   });
 
+  it('does not prove a wait for a standby that has the log but cannot replay it', async () => {
+    const [leader, standby] = await armed();
+    await standby.freeze('startup');
+    await leader.sql('insert into numbers values (1)');
+    await standby.until('pg_last_wal_receive_lsn() > pg_last_wal_replay_lsn()');
+    await leader.sql('insert into numbers values (2)');
+    expect(await driver.prove(leader.exec, { term: 1, names: [A] })).toBe(false);
+  });
+
   it('fences the leader across restarts, refuses older terms, and logs no password', async () => {
     const [leader, a, b] = await armed([A, B]);
     await driver.detach(a.exec, { term: 2, name: A });
@@ -176,7 +186,7 @@ describe.skipIf(!PROGRAM || !existsSync(PROGRAM))('PostgreSQL failover', () => {
     expect(a.log()).toContain('parameter "primary_conninfo" changed');
   });
 
-  it("promotes a standby with the leader's present settings, and without its wait", async () => {
+  it("promotes a standby with the leader's present settings, and keeps it from acknowledging commits", async () => {
     const [leader, standby] = await armed([A], (member) => {
       member.append('postgresql.conf', "include_dir 'conf.d'");
       member.write('conf.d/old.conf', 'log_connections = on');
@@ -202,6 +212,8 @@ describe.skipIf(!PROGRAM || !existsSync(PROGRAM))('PostgreSQL failover', () => {
     const step = { term: 3, slots: ['other'] };
     await expect(driver.promote(standby.exec, step)).rejects.toThrow('it is not detached');
     await expect(driver.promote(leader.exec, step)).rejects.toThrow('it is not detached');
+    await driver.detach(standby.exec, { term: 2, name: A });
+    await expect(driver.promote(standby.exec, step)).rejects.toThrow('it is not detached in this term');
     await driver.detach(standby.exec, { term: 3, name: A });
     await driver.promote(standby.exec, step);
     expect(await standby.acknowledges(0)).toBe(false);
@@ -212,7 +224,9 @@ describe.skipIf(!PROGRAM || !existsSync(PROGRAM))('PostgreSQL failover', () => {
     await driver.stop(standby.exec, standby.data);
     await standby.start();
 
-    expect(await standby.report()).toMatchObject({ role: 'leader', term: 3, waitsFor: [], settings });
+    expect(await standby.report()).toMatchObject({ role: 'leader', term: 3, waitsFor: [NO_STANDBY], settings });
+    expect(await standby.acknowledges(2), 'after a restart').toBe(false);
+    await driver.waitFor(standby.exec, { term: 3, names: [], ...KEEP });
     const inEffect = `select array(select name || setting from pg_settings where source = 'configuration file' and name !~ '^(sync|wal_keep)'),
       array(select (user_name, auth_method) from pg_hba_file_rules)`;
     expect(await standby.sql(inEffect)).toBe(await leader.sql(inEffect));

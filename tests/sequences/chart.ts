@@ -45,6 +45,7 @@ export function statefulSet(name, values, { engine, deletesClaims, namesClaim, f
       ...(failsOver ? [{ name: 'PGDATA', value: '/data' }] : []),
     ],
     volumeMounts: [{ name: 'data', mountPath: '/data' }],
+    ...(failsOver && { readinessProbe: { exec: { command: ['pg_isready'] } } }),
   };
   const claim = { metadata: { name: 'data' }, spec: claimSpec(values) };
   const own = namesClaim ? { persistentVolumeClaim: { claimName: 'shared' } } : isEphemeral && { emptyDir: {} };

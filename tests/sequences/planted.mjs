@@ -305,7 +305,7 @@ export const PLANTED = {
   'stray-commits': bug(
     'a failover discards what a leader has acknowledged since it lost its data',
     after('failsOver', '(come-back-empty|restore-snapshot|lose-volume)'),
-    ['failover/lost-data.ts', 'leaderReportIn(survey)?.hasCommitted === true', 'false'],
+    ['failover/lost-data.ts', '&& leader.hasCommitted', '&& false'],
   ),
   'only-successor': bug('a promotion waits for ever for a successor that is lost', after('failsOver', '1000000000'), [
     'changes/promotion/finish.ts',

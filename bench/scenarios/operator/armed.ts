@@ -27,6 +27,8 @@ export async function arm(client: Client, namespace: string, set: string): Promi
     port: PORT,
     directory: '',
     revision: '',
+    podUid: '',
+    restarts: 0,
     observedAt: rfc3339(Date.now()),
   };
   const policies = { ...DATA_POLICIES, namespace };

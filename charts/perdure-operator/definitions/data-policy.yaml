@@ -873,6 +873,12 @@ spec:
                     revision:
                       description: The revision of the last leader pod that served.
                       type: string
+                    podUid:
+                      description: The UID of the leader's pod when the operator last checked its data.
+                      type: string
+                    restarts:
+                      description: The restart count of the leader's container at that time.
+                      type: integer
                     formerAddress:
                       description: The leader's address before the last promotion.
                       type: string

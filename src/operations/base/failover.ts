@@ -33,6 +33,9 @@ export interface FailoverStatus {
   readonly directory: string;
   /** The revision of the last leader pod that served. */
   readonly revision: string;
+  /** The leader's pod, and the restart count of its container, when the operator last checked its data and its wait. */
+  readonly podUid: string;
+  readonly restarts: number;
   /** The address of the leader before the last promotion. Its DNS name may still resolve to it. */
   readonly formerAddress?: string | undefined;
   readonly observedAt: string;

@@ -15,7 +15,7 @@ import { type ChangeOptions, inSequence, type Run, refuse, type Work } from './c
 import type { ChangeState, Details } from './change-record.ts';
 import { cutOverIn, newChangeState } from './change-record.ts';
 import { confirm, type Ending, keyOf, recordEvent, runOf, whileLocked } from './lock.ts';
-import { recoveryStep, takeOver } from './take-over.ts';
+import { recoveryStep, takeOverInTurn } from './take-over.ts';
 import type { CopyOptions } from './volumes/relocate.ts';
 
 export interface Planned extends Work, Ending {
@@ -107,12 +107,7 @@ export async function runChange(
     if (dryRun) return { ...plan, done: false, keptVolumes: [], restarts: [], warnings };
     await confirm(options, plan);
     const isUndo = change.mayUndo === true && command !== abandoned.state.command;
-    // The operator keeps trying a promotion, and may have taken it up again while the user was reading the plan.
-    const isRetried = abandoned.holder === '' && abandoned.state.replacement?.kind === 'promotion';
-    const present = isRetried ? await abandonedJournal<ChangeState>(context, keyOf(options)) : abandoned;
-    interrupted = abandoned.state;
-    if (present !== null)
-      interrupted = await takeOver(context, options, present, { isRepair: change.isRepair || isUndo });
+    interrupted = await takeOverInTurn(context, options, abandoned, { isRepair: change.isRepair || isUndo });
   }
   await checkNoRival(context, keyOf(options));
   const keptVolumes = interrupted?.command === command ? interrupted.keptVolumes : [];

@@ -1,7 +1,7 @@
 // Finishes or undoes the step in which a change was interrupted. The next change and the operator both call this.
 
 import type { Context, PlannedStep } from '../base/context.ts';
-import type { FoundJournal } from '../custody/journal.ts';
+import { abandonedJournal, type FoundJournal, LockTaken } from '../custody/journal.ts';
 import { accepts } from '../custody/risks.ts';
 import type { ChangeOptions, Run } from './change.ts';
 import type { ChangeState } from './change-record.ts';
@@ -10,7 +10,7 @@ import { ChoiceNeeded } from './gate/data-copy.ts';
 import { keepShortfall } from './gate/outcome.ts';
 import { awaitReturn, concludeRestart, untilHealthy } from './gate/restart.ts';
 import { look } from './gate/view.ts';
-import { runOf } from './lock.ts';
+import { keyOf, runOf } from './lock.ts';
 import { acceptLoss, keepMemory, saveMemory } from './memory.ts';
 import { whySourceIsDown } from './migrate/live-source.ts';
 import { RestartUndone } from './set/revert.ts';
@@ -96,5 +96,21 @@ export async function takeOver(
     return run.journal.state;
   } finally {
     await run.journal.release(true);
+  }
+}
+
+/** Like `takeOver`, for a user. The operator keeps trying a promotion, and leaves the lock alone between its tries. */
+export async function takeOverInTurn(
+  context: Context,
+  options: ChangeOptions,
+  abandoned: FoundJournal<ChangeState>,
+  how: TakeOver,
+): Promise<ChangeState> {
+  try {
+    return await takeOver(context, options, abandoned, how);
+  } catch (error) {
+    if (!(error instanceof LockTaken) || abandoned.state.replacement?.kind !== 'promotion') throw error;
+    const present = await abandonedJournal<ChangeState>(context, keyOf(options));
+    return present === null ? abandoned.state : takeOverInTurn(context, options, present, how);
   }
 }

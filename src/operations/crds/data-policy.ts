@@ -356,6 +356,8 @@ const status = observedStatus('What the policy is doing.', {
     port: integer("The leader's port."),
     directory: text("The leader's data directory."),
     revision: text('The revision of the last leader pod that served.'),
+    podUid: text("The UID of the leader's pod when the operator last checked its data."),
+    restarts: integer("The restart count of the leader's container at that time."),
     formerAddress: text("The leader's address before the last promotion."),
     observedAt: time('When the operator last checked it. CanFailOver is unknown 3 minutes later.'),
   }),

@@ -34,6 +34,9 @@ const RENEWALS = 2;
 
 const journalName = ({ operation, workload }: JournalKey): string => `perdure-${operation}-${workload}`;
 
+/** Another run has got the journal first. */
+export class LockTaken extends OperationError {}
+
 export interface FoundJournal<State> {
   readonly object: ConfigMap;
   readonly state: State;
@@ -212,7 +215,7 @@ export class Journal<State extends JournalState> {
           `if this ${this.#key.operation} is killed, the next one cannot resume it or clean up: ${(error as Error).message}`,
         );
       if (!isStatus(error, 'AlreadyExists') && !isStatus(error, 'Conflict')) throw error;
-      throw new OperationError(`another ${this.#key.operation} is running in ${this.#target.namespace}`);
+      throw new LockTaken(`another ${this.#key.operation} is running in ${this.#target.namespace}`);
     }
     this.#isHeld = true;
     this.#beat();

@@ -38,6 +38,8 @@ export interface LeaderReport extends CommonReport {
   readonly isWritingLog: boolean;
   /** The database was created within the last minutes. */
   readonly isNew: boolean;
+  /** When the database was created, by the clock of its node. It is rounded down to a second. */
+  readonly createdAt: number;
   /** False only if it is known to have committed nothing since its start. */
   readonly hasCommitted: boolean;
   /** It retains log for other servers, and would go on doing so as a standby. */
@@ -79,8 +81,11 @@ interface Retention {
 export interface StandbyDriver {
   /** Changes nothing. With `leader`, a standby also tries that address. */
   report(exec: Exec, leader?: { readonly address: string; readonly port: number }): Promise<ServerReport>;
-  /** Whether the directory has no database, or a new one with another identity. It needs no running server. */
-  startsEmpty(exec: Exec, expected: { readonly directory: string; readonly identity: string }): Promise<boolean>;
+  /** Whether the directory has no database, or another that was created at or after `since`. It needs no server. */
+  startsEmpty(
+    exec: Exec,
+    expected: { readonly directory: string; readonly identity: string; readonly since: number },
+  ): Promise<boolean>;
   /** Makes a server's commits wait for `NO_STANDBY`, as soon as it has started. `waitFor` takes that back. */
   silence(exec: Exec, step: Term & { readonly directory: string }): Promise<void>;
   /** Makes the leader's commits wait for one of these standbys. An empty list returns to the user's own settings. */
@@ -103,8 +108,8 @@ export interface StandbyDriver {
   /** Gives a standby a copy of the leader's settings, which the log does not carry. */
   copySettings(leader: Exec, standby: Exec, step: Term): Promise<void>;
   /**
-   * Promotes a detached standby, and gives it the copied settings for its next start. Until then it acknowledges no
-   * commit. It can be repeated.
+   * Promotes a standby that was detached in this term, and gives it the copied settings for its next start. It waits
+   * for `NO_STANDBY`, also after a restart. The step can be repeated.
    */
   promote(exec: Exec, step: Term & { readonly slots: readonly string[] }): Promise<void>;
   /** Makes the leader's files those of a standby like this one, from its next start on. */

@@ -5,7 +5,7 @@ import type { FailoverStatus, SynchronousStandby } from '../base/failover.ts';
 import type { LeaderReport } from '../databases/standby-driver.ts';
 import { whyUnarmable, whyUnfit } from './fitness.ts';
 import { isCurrentName, standbyName } from './names.ts';
-import { type SeenMember, type Survey, standbyReportOf } from './survey.ts';
+import { type SeenMember, type Survey, standbyReportOf, waitsAsRecorded } from './survey.ts';
 
 export type ArmingStep =
   | { readonly kind: 'wait'; readonly names: readonly string[] }
@@ -43,9 +43,9 @@ const hasNamesakes = ({ waitsFor, followers }: LeaderReport): boolean =>
 
 /** The record, without whatever the leader's report contradicts. */
 function corrected(stored: FailoverStatus | undefined, survey: Survey, leader: LeaderReport): FailoverStatus {
-  const { identity, timeline, port, directory, waitsFor } = leader;
-  const revision = survey.leader.pod?.revision ?? '';
-  const seen = { leader: survey.leader.name, identity, timeline, port, directory, revision };
+  const { identity, timeline, port, directory } = leader;
+  const { revision = '', uid: podUid = '', restarts = 0 } = survey.leader.pod ?? {};
+  const seen = { leader: survey.leader.name, identity, timeline, port, directory, revision, podUid, restarts };
   const highestTerm = Math.max(leader.term, ...survey.standbys.map(({ report }) => report?.term ?? 0));
   const isSameData = stored?.leader === seen.leader && stored.identity === identity && stored.timeline === timeline;
   const hasOwnNames = !hasNamesakes(leader) || stored?.armed === false;
@@ -53,8 +53,7 @@ function corrected(stored: FailoverStatus | undefined, survey: Survey, leader: L
     const term = Math.max(highestTerm, stored?.term ?? 0) + 1;
     return { observedAt: '', ...stored, ...seen, term, firstTerm: term, armed: false, standbys: [] };
   }
-  const waitsAsRecorded = waitsFor.length > 0 && waitsFor.every((name) => namesOf(stored.standbys).includes(name));
-  const holds = waitsAsRecorded && whyUnarmable(leader, survey) === null;
+  const holds = waitsAsRecorded(leader, stored) && whyUnarmable(leader, survey) === null;
   return holds || !stored.armed ? { ...stored, ...seen } : disarmed({ ...stored, ...seen });
 }
 

@@ -2,7 +2,7 @@
 // silenced first, and a failover is safe only if it has acknowledged nothing.
 import type { FailoverStatus } from '../base/failover.ts';
 import { NO_STANDBY, type StandbyReport } from '../databases/standby-driver.ts';
-import { leaderReportIn, recordedIn, type Survey, standbyReportOf, witnessesIn } from './survey.ts';
+import { leaderReportIn, recordedIn, type SeenPod, type Survey, standbyReportOf, witnessesIn } from './survey.ts';
 
 export const isSilenced = (survey: Pick<Survey, 'leader'>): boolean =>
   leaderReportIn(survey)?.waitsFor.includes(NO_STANDBY) === true;
@@ -32,13 +32,34 @@ function isOpenToClients(survey: Survey, record: FailoverStatus): boolean {
   return survey.leader.pod?.isReady === true || witnessesIn(survey, record).some(({ leader }) => leader === 'answers');
 }
 
-/** Whether such a leader is known to have committed something while clients could reach it. */
-export function hasServed(survey: Survey, record: FailoverStatus): boolean {
+/** The restart count of the first container of this pod whose data no operator has checked. */
+const firstUnchecked = (pod: SeenPod, record: FailoverStatus): number =>
+  pod.uid === record.podUid ? record.restarts + 1 : 0;
+
+/**
+ * Whether a container was Ready without being checked, and cannot be asked now. It may have started on an empty or
+ * rolled-back volume, whose commits wait for no standby.
+ */
+function wasReadyUnchecked(survey: Survey, record: FailoverStatus): boolean {
+  const { pod, silence } = survey.leader;
+  if (pod?.lastReadyStart === undefined || pod.lastReadyStart < firstUnchecked(pod, record)) return false;
   const hasLostData = troubleOfData(survey, record) !== undefined;
-  return hasLostData && isOpenToClients(survey, record) && leaderReportIn(survey)?.hasCommitted === true;
+  if (hasLostData) return pod.restarts > firstUnchecked(pod, record);
+  // Without a probe, a container that crashes is Ready at each start.
+  return leaderReportIn(survey) === undefined && (pod.hasReadinessProbe || silence?.kind === 'unreachable');
 }
 
-/** Whether such a leader may have acknowledged a client's commit, or still could. */
+/** Whether the leader must be taken to have acknowledged a client's commit that waited for no recorded standby. */
+export function hasServed(survey: Survey, record: FailoverStatus): boolean {
+  const leader = leaderReportIn(survey);
+  if (wasReadyUnchecked(survey, record)) return true;
+  const trouble = troubleOfData(survey, record);
+  if (leader === undefined || trouble === undefined) return false;
+  const isFromEarlierPod = trouble === 'empty' && leader.createdAt < (survey.leader.pod?.startedAt ?? 0);
+  return isFromEarlierPod || (isOpenToClients(survey, record) && leader.hasCommitted);
+}
+
+/** Whether the leader may have acknowledged such a commit, or still could. */
 export function mayServe(survey: Survey, record: FailoverStatus): boolean {
   const hasLostData = troubleOfData(survey, record) !== undefined;
   return hasServed(survey, record) || (hasLostData && isOpenToClients(survey, record) && !isSilenced(survey));

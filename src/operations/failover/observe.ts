@@ -3,6 +3,7 @@ import { parseTime } from '../../base/time.ts';
 import { type Context, pause } from '../base/context.ts';
 import { isUnreachable, ZONE_LABEL } from '../base/facts/node-facts.ts';
 import { conditionOf, containersOf, isReady, revisionLabel } from '../base/facts/pod-facts.ts';
+import type { ContainerStatus, Pod } from '../base/observed.ts';
 import { shortened } from '../base/text.ts';
 import type { ServerReport } from '../databases/standby-driver.ts';
 import { MemberTimeout, type MemberTransport } from '../members/transport.ts';
@@ -68,9 +69,21 @@ function stateOf({ pod, container }: PlacedMember, now: number): SeenPod['state'
   return status?.state?.running === undefined ? 'starting' : 'running';
 }
 
+/** A pod's status has its last two containers, and the time at which it stopped being Ready. */
+function lastReadyStart(pod: Pod, status: ContainerStatus | undefined): number | undefined {
+  const { state, lastState, restartCount = 0 } = status ?? {};
+  const readyUntil = isReady(pod) ? Number.POSITIVE_INFINITY : parseTime(conditionOf(pod, 'Ready')?.lastTransitionTime);
+  const newestFirst = [state?.running ?? state?.terminated, lastState?.terminated].flatMap((each) => each ?? []);
+  // A container that could not be started has a start time in 1970.
+  const wasReady = (at: number): boolean => at >= parseTime(pod.status.startTime) && at < readyUntil;
+  const age = newestFirst.map(({ startedAt }) => parseTime(startedAt)).findIndex(wasReady);
+  return age < 0 ? undefined : restartCount - age;
+}
+
 function seenPod(member: PlacedMember, now: number): SeenPod | null {
   const { pod, node, container } = member;
   if (pod === null) return null;
+  const status = pod.status.containerStatuses?.find(({ name }) => name === container?.name);
   return {
     uid: pod.metadata.uid ?? '',
     revision: revisionLabel(pod),
@@ -78,8 +91,11 @@ function seenPod(member: PlacedMember, now: number): SeenPod | null {
     zone: node?.metadata.labels?.[ZONE_LABEL],
     address: pod.status.podIP,
     state: stateOf(member, now),
-    restarts: pod.status.containerStatuses?.find(({ name }) => name === container?.name)?.restartCount ?? 0,
+    restarts: status?.restartCount ?? 0,
+    startedAt: parseTime(pod.status.startTime),
     isReady: isReady(pod),
+    lastReadyStart: lastReadyStart(pod, status),
+    hasReadinessProbe: container?.readinessProbe !== undefined,
     isNodeLost: node !== null && isUnreachable(node),
   };
 }
@@ -115,7 +131,8 @@ async function startsEmpty(reach: Reach, leader: PlacedMember, { pod, silence }:
   const record = database.policy.status?.failover;
   // A new template may keep its data in another directory.
   if (silence?.kind !== 'failed' || record?.armed !== true || pod?.revision !== record.revision) return false;
-  const asking = database.driver.startsEmpty(execIn(context, transport, database, leader, REPORT_MS), record);
+  const exec = execIn(context, transport, database, leader, REPORT_MS);
+  const asking = database.driver.startsEmpty(exec, { ...record, since: pod.startedAt });
   return (await answerWithin(context, started(asking).ended, SHELL_MS)) === true;
 }
 

@@ -33,9 +33,9 @@ export const failover = reasons({
       : `no standby can take over. ${p.causes.map(({ message }) => message).join('; ')}`,
   StandbyUnconfirmed: (p: { member: string; error: string }) =>
     `${p.member} may have commits that no other standby has, and ${p.error}`,
-  NotArmed: () => 'commits were not waiting for a standby, so no standby is known to have them all',
+  NotArmed: () => 'commits may not have waited for a standby, so no standby is known to have them all',
   LeaderHasServed: (p: { member: string }) =>
-    `${p.member} may have acknowledged commits since it lost its data, and no standby has those`,
+    `${p.member} may have acknowledged commits that no standby has, because it restarted before the operator could check or silence it`,
   EvidenceExpired: (p: { ageMs: number }) =>
     `no operator saw the leader for ${humanDuration(p.ageMs)}, so it is not known whether its commits still waited for a standby`,
   OperationInTheWay: (p: { command: string }) => `"${p.command}" has not finished`,

@@ -23,7 +23,12 @@ export interface SeenPod {
   /** `stopping` lasts only as long as the grace period. `starting` covers every other state without a container. */
   readonly state: 'running' | 'starting' | 'unschedulable' | 'stopping';
   readonly restarts: number;
+  /** When its kubelet took it on, by the node's clock. NaN before that. */
+  readonly startedAt: number;
   readonly isReady: boolean;
+  /** The restart count of the last container that was Ready. Undefined if that was neither of the last two. */
+  readonly lastReadyStart: number | undefined;
+  readonly hasReadinessProbe: boolean;
   /** Kubernetes has noticed that its node sends no heartbeats. */
   readonly isNodeLost: boolean;
 }
@@ -60,3 +65,6 @@ export const recordedIn = ({ standbys }: Survey, record: FailoverStatus): readon
 /** The reports of the recorded standbys that answer. */
 export const witnessesIn = (survey: Survey, record: FailoverStatus): readonly StandbyReport[] =>
   recordedIn(survey, record).flatMap((each) => standbyReportOf(each) ?? []);
+
+export const waitsAsRecorded = ({ waitsFor }: LeaderReport, { standbys }: FailoverStatus): boolean =>
+  waitsFor.length > 0 && waitsFor.every((name) => standbys.some((each) => each.name === name));

@@ -32,3 +32,19 @@ it.each([
 ])('an empty leader that %s is replaced: %s', (_, isReplaced, seen) => {
   expect(whyNoFailover(seen, RECORD, NOW)?.reason).toBe(isReplaced ? undefined : 'LeaderHasServed');
 });
+
+const RESTARTED = { restarts: 1, lastReadyStart: 1 };
+
+it.each([
+  ['was never Ready again', undefined, leader('unreachable', { ...RESTARTED, lastReadyStart: 0 })],
+  ['was Ready, and is out of reach', 'LeaderHasServed', leader('unreachable', RESTARTED)],
+  ['has a new pod that was Ready', 'LeaderHasServed', leader('unreachable', { uid: 'new' })],
+  ['crashes, and has no probe', undefined, leader('failed', { ...RESTARTED, hasReadinessProbe: false })],
+  ['has its data and its wait', undefined, leader({}, RESTARTED)],
+  ['has its data, but no wait', 'NotArmed', leader({ waitsFor: [] }, RESTARTED)],
+  ['is empty at its first start', undefined, leader(EMPTY, RESTARTED)],
+  ['is empty at its second start', 'LeaderHasServed', leader(EMPTY, { restarts: 2, lastReadyStart: 1 })],
+  ['has the empty database of an earlier pod', 'LeaderHasServed', leader({ ...EMPTY, createdAt: NOW - 1000 })],
+])('a leader that has restarted since it was checked, and %s: %s', (_, reason, member) => {
+  expect(whyNoFailover(survey(member), RECORD, NOW)?.reason).toBe(reason);
+});

@@ -3,9 +3,9 @@ import { parseTime } from '../../base/time.ts';
 import type { FailoverStatus } from '../base/failover.ts';
 import type { Reason } from '../base/reason.ts';
 import { about, whyCannotPromote, whyUnarmable, whyUnfit } from './fitness.ts';
-import { mayServe } from './lost-data.ts';
+import { mayServe, troubleOfData } from './lost-data.ts';
 import { failover, unfit } from './reasons.ts';
-import { leaderReportIn, recordedIn, type Survey } from './survey.ts';
+import { leaderReportIn, recordedIn, type Survey, waitsAsRecorded } from './survey.ts';
 
 export interface Verdict {
   /** Null if it is unknown. */
@@ -25,6 +25,9 @@ export const isEvidenceFresh = ({ observedAt }: FailoverStatus, now: number): bo
 export function whyNoFailover(survey: Survey, record: FailoverStatus, now: number): Reason | null {
   if (survey.operation !== undefined) return failover.OperationInTheWay({ command: survey.operation });
   if (mayServe(survey, record)) return failover.LeaderHasServed({ member: record.leader });
+  const leader = leaderReportIn(survey);
+  const hasItsData = leader !== undefined && troubleOfData(survey, record) === undefined;
+  if (hasItsData && !waitsAsRecorded(leader, record)) return failover.NotArmed({});
   const ageMs = now - parseTime(record.observedAt);
   return (
     whyCannotPromote(survey, record) ?? (isEvidenceFresh(record, now) ? null : failover.EvidenceExpired({ ageMs }))

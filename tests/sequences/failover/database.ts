@@ -2,6 +2,7 @@
 // name, which goes on resolving to a former pod for a while. Every server that leads as db-0 takes writes from a client
 // beside it, even if it has been deposed. With `setsRoles`, the entrypoint makes each pod's data fit its role.
 // A `history` is one line of commits. A restore begins another, although it keeps the database's identity.
+import { NO_STANDBY } from '../../../src/operations/databases/standby-driver.ts';
 import { Database, isMember, versionOf } from '../database.ts';
 
 export const TICK_MS = 400;
@@ -65,12 +66,14 @@ export class Standbys extends Database {
   wasForced = false;
   /** The leader when a standby was last detached, if it had answered a query and still could. */
   leaderAtFence;
+  /** How often in a row the leader has started without all of its data. */
+  strayStarts = 0;
   #histories = [];
   /** The history of the latest commit. */
   #inService;
   /** The servers that were promoted since the leader last started. */
   #promoted = [];
-  /** A standby that is rolled back may have been the only one with these writes. */
+  /** A standby that is rolled back before it is detached may have been the only one with these writes. */
   #takenFromStandbys = new Set();
   #lastWrite = 0;
   #formerLeader;
@@ -129,6 +132,7 @@ export class Standbys extends Database {
       this.#beginHistory(data, false);
     }
     Object.assign(data, { wasLeader: !data.isStandby, isClean: false });
+    this.strayStarts = this.historyOf(data).isStray ? this.strayStarts + 1 : 0;
   }
 
   #started({ pod: name, podUid: uid }) {
@@ -148,9 +152,9 @@ export class Standbys extends Database {
       this.oracle.fail('two-servers', `${name} started on a volume that another server has open`);
     this.abandonStaged(name, volume);
     const place = { name, uid, volume, node: pod.spec.nodeName };
-    const server = Object.assign(new Server(), place, { data, version, format, given, isBroken });
+    const server = Object.assign(new Server(), place, { data, version, format, given, isBroken, startedAt: now });
     if (isNew && this.#histories.length > 0)
-      Object.assign(server, { isInitializing: true, startedAt: now, hasInitScripts: this.random.chance(0.5) });
+      Object.assign(server, { isInitializing: true, hasInitScripts: this.random.chance(0.5) });
     this.running.set(uid, server);
     this.servers.set(name, server);
     this.notify();
@@ -193,7 +197,9 @@ export class Standbys extends Database {
     if (action === 'come-back-empty' || data === null) volume.data = null;
     else {
       const taken = data.rows.splice(-ROLLED_BACK);
-      if (data.isStandby) for (const write of taken) this.#takenFromStandbys.add(write);
+      if (data.isStandby && !data.isDetached) for (const write of taken) this.#takenFromStandbys.add(write);
+      // The settings are on the same volume, and a standby gets no log after it has been detached.
+      data.isDetached = false;
       if (action === 'restore-snapshot')
         Object.assign(data, { waitsFor: [], term: 0, name: null, settings: null, wasArmed: false });
       if (!data.isStandby) this.#beginHistory(data, true);
@@ -259,6 +265,14 @@ export class Standbys extends Database {
     return armed && standbys.every(lacks);
   }
 
+  /** Whether the API server knows of this start of the server, and shows its pod as Ready. */
+  #isPublished({ name, uid, startedAt }) {
+    const { metadata, status } = this.object('core/pods', name) ?? {};
+    const isThisStart = ({ state }) => Date.parse(state.running?.startedAt) > startedAt - 1000;
+    const isReady = status?.conditions?.some((each) => each.type === 'Ready' && each.status === 'True');
+    return metadata?.uid === uid && isReady && status.containerStatuses.some(isThisStart);
+  }
+
   #acknowledge(leader) {
     const { data, pending, volume } = leader;
     const history = this.historyOf(data);
@@ -272,6 +286,7 @@ export class Standbys extends Database {
         this.oracle.fail('false-record', `no recorded standby has write ${write}`);
       history.acknowledged.push(write);
       history.server = leader;
+      history.wasReady ||= history.isStray && this.#isPublished(leader);
       leader.hasCommitted = true;
       this.oracle.acknowledged(write, { isDoomed: volume.isDoomed, isStray: history.isStray });
       if (leader !== this.leader) continue;
@@ -304,8 +319,9 @@ export class Standbys extends Database {
     if (server.data) server.data.offset = server.data.rows.length;
   }
 
-  /** Whether a stray leader has reported no commit, and could not be asked when the standbys were detached. */
-  #isUnseen = ({ isStray, wasReported, server }) => isStray && !wasReported && server !== this.leaderAtFence;
+  /** Whether a stray leader committed only before it was Ready, reported none of that, and could not be asked at the fence. */
+  #isUnseen = ({ isStray, wasReady, wasReported, server }) =>
+    isStray && !wasReady && !wasReported && server !== this.leaderAtFence;
 
   /** The user has accepted that commits are lost, and that the old leader may go on. */
   #forceOut(data) {
@@ -338,7 +354,7 @@ export class Standbys extends Database {
     Object.assign(data, { timeline: history.timeline, isStandby: false, isDetached: false, isForced: false });
     server.source = undefined;
     if (name === 'db-0') return;
-    Object.assign(data, { name: null, waitsFor: [], settings: null, wasArmed: false });
+    Object.assign(data, { name: null, waitsFor: [NO_STANDBY], settings: null, wasArmed: false });
     this.#promoted.push(server);
     this.successor = server;
     this.promotions++;

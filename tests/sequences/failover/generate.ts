@@ -125,7 +125,14 @@ function damagedLeader(random) {
     ...drawAction(random, random.pick(['kill-operator', 'lose-api', 'hide-kubelet', 'delay-step'])),
     member: 0,
   };
+  const next = {
+    action: random.pick(['restart', 'power-off', 'cut-off']),
+    member: 0,
+    forMs: random.pick([1000, LONG_MS]),
+    afterMs: random.pick([7000, 12_000]),
+  };
   return random.pick([
+    [{ action: 'kill-operator', member: 0, forMs: 20_000, afterMs: 0 }, damage, next],
     [damage],
     [{ ...blind, afterEffects: undefined, afterMs: 0 }, damage],
     [damage, drawAction(random)],

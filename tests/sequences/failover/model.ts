@@ -41,12 +41,12 @@ const STEPS = {
       waitsFor,
       followers,
       isNew,
+      createdAt,
       hasCommitted: server.hasCommitted === true,
       hasWaitingCommits,
     };
   },
-  startsEmpty: ({ world }, { data }, { identity }) =>
-    data.id !== identity && world.clock.now() - data.createdAt < NEW_MS,
+  startsEmpty: (_, { data }, { identity, since }) => data.id !== identity && data.createdAt >= since,
   silence: (_, { data }) => void Object.assign(data, { waitsFor: [NO_STANDBY] }),
   waitFor(_, { data }, { names }) {
     if (data.isStandby) throw new Error('it is a standby');
@@ -76,6 +76,7 @@ const STEPS = {
   promote(database, server, { term }) {
     const { isStandby, isDetached, settings } = server.data;
     if (!isDetached && server.volume.promotedIn !== term) throw new Error('it is not detached');
+    if (isDetached && server.data.term !== term) throw new Error('it is not detached in this term');
     if (isDetached && !settings) throw new Error('it has no copy of the settings');
     if (isStandby) database.promote(server);
     server.volume.promotedIn = term;
@@ -191,7 +192,8 @@ function useModelDriver(setup) {
   const call = async (exec, verb, step) => {
     const fields = typeof step === 'object' ? step : {};
     const { term, name, names, avoid, since, address } = fields;
-    const given = verb === 'startsEmpty' ? { identity: fields.identity } : { term, name, names, avoid, since, address };
+    const given =
+      verb === 'startsEmpty' ? { identity: fields.identity, since } : { term, name, names, avoid, since, address };
     const options = ['promote', 'stop', 'flush'].includes(verb) ? { timeoutMs: 660_000 } : {};
     return JSON.parse(await exec(model(verb, JSON.stringify(given)), options));
   };

@@ -169,11 +169,12 @@ class Failovers extends Sequence {
     return hasItsVolume && nodeName === node && isTooLate;
   }
 
-  /** Whether the leader has lost data, has acknowledged writes since, and is silenced. Only the user can choose then. */
+  /** Whether the leader has lost data and is silenced, and has acknowledged writes or restarted since. Only the user can choose then. */
   #needsChoice() {
     const { data } = this.database.leader ?? {};
     const history = data && this.database.historyOf(data);
-    return history?.isStray && history.acknowledged.length > 0 && data.waitsFor.includes(NO_STANDBY);
+    const mayHaveServed = history?.acknowledged.length > 0 || this.database.strayStarts > 1;
+    return history?.isStray && mayHaveServed && data.waitsFor.includes(NO_STANDBY);
   }
 
   /** While a standby that was armed is in reach, one command has to bring the database back. */

@@ -3,8 +3,9 @@
 import { OperationError } from '../../base/context.ts';
 import { listed } from '../../base/text.ts';
 import { accepts, flagFor } from '../../custody/risks.ts';
+import { volumeNames } from '../../custody/volume-sets/set.ts';
 import { avoidNodeOf } from '../../failover/avoid-node.ts';
-import { memberNamed, type Replicated } from '../../failover/database.ts';
+import { memberNamed, type PlacedMember, type Replicated } from '../../failover/database.ts';
 import { chooseSuccessor, whyUnfit } from '../../failover/fitness.ts';
 import { surveyOf } from '../../failover/observe.ts';
 import type { Survey } from '../../failover/survey.ts';
@@ -19,6 +20,11 @@ import { keptWith, planSetAside, planSwap, setAside } from './volumes.ts';
 function withoutSuccessor({ successor, swap: _, ...promotion }: ChosenPromotion): Promotion {
   const standbys = promotion.standbys.filter(({ member }) => member !== successor.member);
   return { ...promotion, phase: 'preparing', standbys };
+}
+
+function volumeUnder(member: PlacedMember | undefined): string | undefined {
+  const { metadata, spec } = member?.claim ?? {};
+  return metadata?.deletionTimestamp === undefined ? spec?.volumeName : undefined;
 }
 
 /** The promotion of the furthest other standby, which may lack commits. */
@@ -58,18 +64,20 @@ async function wayOn(run: Run, lost: ChosenPromotion, database: Replicated, trou
   const survey = await surveyOf(reach, leader, { port: undefined, operation: undefined });
   const next = await withAnother(run, lost, database, survey);
   if (next !== undefined && next.successor.position >= lost.successor.position) return next;
-  // The leader of a switchover had no fault. Its server must be known to have stopped before another opens its volume.
+  // The leader's server must be known to have stopped before another opens its volume.
   const hasStopped = leader.pod !== null && isKeptStopped(leader.pod) && !survey.leader.pod?.isNodeLost;
-  const hasVolume = leader.claim !== null && leader.claim.metadata.deletionTimestamp === undefined;
-  if (lost.mayBeDemoted && hasStopped && hasVolume) return withoutSuccessor(lost);
-  if (next === undefined) throw new OperationError(`${trouble}, and no other standby can take over`);
-  const harm = `${next.successor.member} may lack commits that it had`;
+  const back = hasStopped && volumeUnder(leader) !== undefined ? withoutSuccessor(lost) : undefined;
+  const isVolumeGone = volumeUnder(memberNamed(database, lost.successor.member)) !== volumeNames(lost.swap.incoming)[0];
+  const isOnlyCopy = isVolumeGone && lost.standbys.length === 1;
+  // The leader of a switchover had no fault. That of a failover may have lost data.
+  if (back !== undefined && (lost.mayBeDemoted || isOnlyCopy)) return back;
+  const risky = next ?? back;
+  if (risky === undefined) throw new OperationError(`${trouble}, and no other standby can take over`);
+  const harm = `${next?.successor.member ?? `the old volume of ${lost.leader}`} may lack commits that it had`;
   if (!accepts(options, 'lost-commits'))
-    throw new OperationError(
-      `${trouble}, and ${harm}. To promote that standby anyway, pass ${flagFor('lost-commits')}`,
-    );
+    throw new OperationError(`${trouble}, and ${harm}. To go on with that anyway, pass ${flagFor('lost-commits')}`);
   context.warn('accepted', `${trouble}, and ${harm}`);
-  return next;
+  return risky;
 }
 
 /**

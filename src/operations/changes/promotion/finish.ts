@@ -7,7 +7,8 @@ import { isReady } from '../../base/facts/pod-facts.ts';
 import type { Pod } from '../../base/observed.ts';
 import { isCommitted } from '../../custody/swap/run-swap.ts';
 import { setName } from '../../custody/volume-sets/set.ts';
-import { memberNamed, type Replicated } from '../../failover/database.ts';
+import { NO_STANDBY } from '../../databases/standby-driver.ts';
+import { keepBytesOf, memberNamed, type Replicated } from '../../failover/database.ts';
 import { nudge } from '../../workload/objects.ts';
 import type { Run } from '../change.ts';
 import { isHeld, podNamed } from '../gate/hold.ts';
@@ -88,9 +89,26 @@ async function stopSuccessor(run: Run, promotion: ChosenPromotion, known: Replic
   });
 }
 
-/** Waits until the leader's pod is Ready, and its server leads with all of the successor's log. */
+/** Checks that the leader's server has all of the successor's log, and only then lets it acknowledge commits. */
+async function openLeader(run: Run, promotion: ChosenPromotion): Promise<string | null> {
+  const { leader, identity, term, successor } = promotion;
+  const database = await databaseIn(run, promotion);
+  const exec = execOn(run, database, leader, QUERY_MS);
+  const report = await database.driver.report(exec).catch(messageOf);
+  if (typeof report === 'string') return `${leader} is starting: ${report}`;
+  if (report.identity !== identity) throw new OperationError(`${leader} has started with another database`);
+  if (report.role === 'follower')
+    return database.driver.resume(exec, { term }).then(() => `${leader} has started as a standby`, messageOf);
+  if (report.position < successor.position)
+    throw new OperationError(`${leader} has started without the end of the log`);
+  if (!report.waitsFor.includes(NO_STANDBY)) return null;
+  const step = { term, names: [], keepBytes: keepBytesOf(memberNamed(database, leader)) };
+  return database.driver.waitFor(exec, step).then(() => null, messageOf);
+}
+
+/** Waits until the leader's server takes writes, and its pod is Ready. */
 function untilLeading(run: Run, promotion: ChosenPromotion): Promise<void> {
-  const { leader, leaderUid, identity, term, successor } = promotion;
+  const { leader, leaderUid } = promotion;
   const { context, options } = run;
   let nudgedAt = context.clock.monotonic();
   const obstacle = async (): Promise<string | null> => {
@@ -99,17 +117,10 @@ function untilLeading(run: Run, promotion: ChosenPromotion): Promise<void> {
       nudgedAt = context.clock.monotonic();
       await nudge(context, { ...PODS, namespace: options.namespace }, leader);
     }
-    if (pod === null || pod.metadata.uid === leaderUid || !isReady(pod)) return `${leader} is starting`;
-    const database = await databaseIn(run, promotion);
-    const exec = execOn(run, database, leader, QUERY_MS);
-    const report = await database.driver.report(exec).catch(messageOf);
-    if (typeof report === 'string') return report;
-    if (report.identity !== identity) throw new OperationError(`${leader} has started with another database`);
-    if (report.role === 'follower')
-      return database.driver.resume(exec, { term }).then(() => `${leader} has started as a standby`, messageOf);
-    if (report.position < successor.position)
-      throw new OperationError(`${leader} has started without the end of the log`);
-    return null;
+    const isRunning = pod !== null && pod.metadata.uid !== leaderUid && pod.status.phase === 'Running';
+    if (!isRunning) return `${leader} is starting`;
+    // An entrypoint or a probe may need a commit before the pod is Ready.
+    return (await openLeader(run, promotion)) ?? (isReady(pod) ? null : `${leader} is not Ready yet`);
   };
   return waitUntil(run, `${leader} leads`, obstacle, Math.max(START_MS, run.options.timeoutMs ?? 0));
 }

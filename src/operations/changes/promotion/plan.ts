@@ -7,7 +7,7 @@ import { about, whyCannotFence, whyUnfit } from '../../failover/fitness.ts';
 import { troubleOfData } from '../../failover/lost-data.ts';
 import { surveyOf } from '../../failover/observe.ts';
 import { failover } from '../../failover/reasons.ts';
-import { leaderReportIn } from '../../failover/survey.ts';
+import { leaderReportIn, waitsAsRecorded } from '../../failover/survey.ts';
 import { whyNoFailover } from '../../failover/verdict.ts';
 import { readPolicyOf } from '../../policy/reader.ts';
 import { nameOf } from '../../workload/objects.ts';
@@ -48,10 +48,8 @@ async function orderFor(run: Run, to: string | undefined): Promise<Order> {
         ? doubt.message
         : `${doubt.message}. To promote the furthest standby anyway, and lose any commits that it lacks, pass ${flagFor('lost-commits')}`,
     );
-  const isRecorded = (name: string): boolean => record.standbys.some((each) => each.name === name);
   // The operator may not have seen yet that the wait has changed.
-  if (isPlanned && (report.waitsFor.length === 0 || !report.waitsFor.every(isRecorded)))
-    refuse(failover.NotArmed({}).message);
+  if (isPlanned && !waitsAsRecorded(report, record)) refuse(failover.NotArmed({}).message);
   if (isPlanned && report.obstacle !== null) refuse(about(survey.leader, report.obstacle).message);
   const wanted = to === undefined ? undefined : memberFor(survey, to, record.leader);
   const reason = `${record.leader} was replaced by a standby`;

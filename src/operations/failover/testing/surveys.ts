@@ -19,6 +19,8 @@ export const RECORD: FailoverStatus = {
   port: 5432,
   directory: '/data',
   revision: 'first',
+  podUid: 'pod-0',
+  restarts: 0,
   observedAt: '2030-01-01T00:00:00Z',
 };
 
@@ -35,6 +37,7 @@ export const leaderReport = (changes: Partial<LeaderReport> = {}): LeaderReport 
   hasWaitingCommits: false,
   isWritingLog: false,
   isNew: false,
+  createdAt: NOW,
   hasCommitted: true,
   retainsLog: false,
   unloadedFile: null,
@@ -43,10 +46,11 @@ export const leaderReport = (changes: Partial<LeaderReport> = {}): LeaderReport 
 
 function member(ordinal: number, answer: ServerReport | Silence['kind'], pod: Partial<SeenPod>): SeenMember {
   const place = { node: `node-${ordinal}`, zone: undefined, address: undefined, isNodeLost: false };
+  const start = { restarts: 0, startedAt: NOW, isReady: true, lastReadyStart: 0, hasReadinessProbe: true };
   const isSilent = typeof answer === 'string';
   return {
     name: `db-${ordinal}`,
-    pod: { ...place, uid: `pod-${ordinal}`, revision: 'first', state: 'running', restarts: 0, isReady: true, ...pod },
+    pod: { ...place, ...start, uid: `pod-${ordinal}`, revision: 'first', state: 'running', ...pod },
     claimUid: `claim-${ordinal}`,
     report: isSilent ? undefined : answer,
     silence: isSilent ? { kind: answer, error: 'no response' } : undefined,

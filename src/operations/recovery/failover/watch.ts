@@ -104,6 +104,8 @@ export class DatabaseWatch {
     }
     if (suspicion?.isLost && (await this.#replaceLeader(reach, survey, record!, suspicion)))
       return this.#forgetting(SOON_MS);
+    // After a failover has gone back to the old volume, the leader needs the node that it was kept from.
+    if (survey.leader.pod?.state === 'unschedulable') await isStillAvoiding(context, database, leader.name);
     const report = leaderReportIn(survey);
     if (report !== undefined && !this.#isInDoubt(record)) return this.#arm(reach, survey, report);
     if (record !== undefined && !suspicion?.isLost)
@@ -200,7 +202,8 @@ export class DatabaseWatch {
     if (verdict.holds && (await this.#promotions.serveDrain({ ...reach, database: { ...database, policy } }, survey)))
       return this.#forgetting(SOON_MS);
     const isAvoiding = record.formerAddress !== undefined && (await isStillAvoiding(context, database, record.leader));
-    const isSettled = verdict.holds === true && !isAvoiding && error === undefined;
+    // Until the pod is Ready, its kubelet may not have reported the container that has just been checked.
+    const isSettled = verdict.holds === true && survey.leader.pod?.isReady && !isAvoiding && error === undefined;
     const until = clock.monotonic() + (isSettled ? SURVEY_MS.armed : SURVEY_MS.unarmed);
     this.#calm = { gist: gistOf(trend), until };
     return PULSE_MS;

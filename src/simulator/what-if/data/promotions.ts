@@ -204,6 +204,8 @@ export class Promotions {
       port: 0,
       directory: '',
       revision: '',
+      podUid: '',
+      restarts: 0,
       standbys: [],
       leader: this.#o.database.leader ?? '',
       armed: this.isArmed,

@@ -65,8 +65,9 @@ export const postgresqlStandbys: StandbyDriver = {
     const address = leader === undefined ? [] : [leader.address, String(leader.port)];
     return reportFrom(await exec(shell([session, ...LOGIN, assign('REPORT_SQL', REPORT), report], ...address)));
   },
-  async startsEmpty(exec, { directory, identity }) {
-    return (await exec(shell([startsEmpty], directory, identity))).trim() === 'empty';
+  async startsEmpty(exec, { directory, identity, since }) {
+    const printed = await exec(shell([startsEmpty], directory, identity, String(Math.floor(since / 1000))));
+    return printed.trim() === 'empty';
   },
   async silence(exec, { term, directory }) {
     await exec(shell([assign('SILENT', SILENT), silence], directory, String(term)));
@@ -90,7 +91,7 @@ export const postgresqlStandbys: StandbyDriver = {
     await standby(step(storeSettings, { term }), { input: printed });
   },
   async promote(exec, { term, slots }) {
-    await exec(step(TAKE_SETTINGS + promote, { term, names: slots }), SLOW);
+    await exec(step([assign('SILENT', SILENT), TAKE_SETTINGS, promote].join('\n'), { term, names: slots }), SLOW);
   },
   async demote(leader, standby, { term }) {
     await leader(step(demote, { term }), { input: await standby(step(readSource, { term })) });

@@ -2,6 +2,8 @@
 # The mark lets the step be repeated after it has replaced the settings. A base backup skips its name.
 mark=pgsql_tmp.promoted
 if [ -n "$(recorded detached)" ]; then
+  # A volume that was rolled back may still be detached from an earlier promotion.
+  [ "$latest" = "$STEP_TERM" ] || fail 'it is not detached in this term'
   [ -s "$LEADER_SETTINGS" ] || fail "it has no copy of the leader's settings"
 else
   grep -qsx "$STEP_TERM" "$mark" || fail 'it is not detached'
@@ -17,6 +19,6 @@ if [ -n "$(recorded detached)" ]; then
   take_settings
   echo "$STEP_TERM" | put "$mark"
   keeps=$(LC_ALL=C sed -nE "/^$OUR_RETENTION/p" postgresql.auto.conf)
-  printf '%s\n' "$leaders_own" "$keeps" "perdure.term = '$STEP_TERM'" | put postgresql.auto.conf
+  printf '%s\n' "$leaders_own" "$keeps" "$SILENT" "perdure.term = '$STEP_TERM'" | put postgresql.auto.conf
 fi
 rm -f "$LEADER_SETTINGS"

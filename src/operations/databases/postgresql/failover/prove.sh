@@ -4,6 +4,8 @@
 named="application_name = any ('{$STEP_NAMES}')"
 probe="from pg_stat_activity where application_name = 'perdure-probe'"
 
+replayed=$(sql -c "select coalesce(max(replay_lsn), pg_current_wal_flush_lsn()) from pg_stat_replication where $named")
+
 commits_wait() {
   {
     PGAPPNAME=perdure-probe sql -c 'set log_min_messages = panic; set synchronous_commit = on' -c "do \$\$ begin for i in 1..2000 loop
@@ -22,7 +24,9 @@ if soon "current_setting('synchronous_standby_names') = 'ANY 1 ($STEP_NAMES)'
   and not exists (select from pg_stat_replication where sync_priority > 0 and not $named)" && commits_wait; then
   # Any commit that did not wait for these standbys is before this position.
   position=$(sql -c 'select pg_current_wal_flush_lsn()')
-  if soon "exists (select from pg_stat_replication where $named and sync_priority > 0 and flush_lsn >= '$position')"; then
+  # A standby whose log has diverged, as after a rollback of the leader's volume, can flush WAL but replays none of it.
+  if soon "exists (select from pg_stat_replication
+    where $named and sync_priority > 0 and flush_lsn >= '$position' and replay_lsn > '$replayed')"; then
     echo proved
   fi
 fi

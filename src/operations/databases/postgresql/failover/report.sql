@@ -44,6 +44,7 @@ else jsonb_build_object(
   'isWritingLog', exists (select from pg_stat_activity where wait_event ~* '^wal(init)?(write|sync)$'),
   -- The upper half of the identifier is the time of initdb.
   'isNew', extract(epoch from now()) - ((system_identifier >> 32) & 4294967295) < 600,
+  'createdAt', ((system_identifier >> 32) & 4294967295) * 1000,
   -- Only the checkpoint of a shutdown or a recovery is its own redo point. A commit that still waits is in progress.
   'hasCommitted', (select case when checkpoint_lsn <> redo_lsn or next - first > 10000 then true
     else exists (select from generate_series(first, next - 1) id where pg_xact_status(id::text::xid8) = 'committed') end
