@@ -312,6 +312,8 @@ export class Standbys extends Database {
       this.#connect(server);
       if (server.source && !isSlow && this.random.chance(0.7)) catchUp(server, server.source);
     } else if (role === 'leader' && name === 'db-0') {
+      const history = this.historyOf(server.data);
+      history.wasReadyUnchecked ||= history.isStray && !server.hasAnswered && this.#isPublished(server);
       this.#acknowledge(server);
       const { rows } = server.data;
       if (pending.length < CLIENTS) pending.push({ write: ++this.#lastWrite, position: rows.push(this.#lastWrite) });

@@ -169,11 +169,12 @@ class Failovers extends Sequence {
     return hasItsVolume && nodeName === node && isTooLate;
   }
 
-  /** Whether the leader has lost data and is silenced, and has acknowledged writes or restarted since. Only the user can choose then. */
+  /** Whether the leader has lost data, is silenced, and may have acknowledged writes. Only the user can choose then. */
   #needsChoice() {
     const { data } = this.database.leader ?? {};
     const history = data && this.database.historyOf(data);
-    const mayHaveServed = history?.acknowledged.length > 0 || this.database.strayStarts > 1;
+    const wasLostUnchecked = history?.wasReadyUnchecked && this.steps.some(({ action }) => action in LOSSES);
+    const mayHaveServed = history?.acknowledged.length > 0 || this.database.strayStarts > 1 || wasLostUnchecked;
     return history?.isStray && mayHaveServed && data.waitsFor.includes(NO_STANDBY);
   }
 
