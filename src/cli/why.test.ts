@@ -5,6 +5,8 @@ import { Command } from 'commander';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { BACKUPS } from '../operations/base/backup-schedule.ts';
 import { CRDS } from '../operations/crds/index.ts';
+import { explainAll } from '../operations/overview.ts';
+import { StatusError } from '../schema/status.ts';
 import { startCluster, type TestCluster } from '../testing/index.ts';
 import { registerWhy } from './why.ts';
 
@@ -162,4 +164,11 @@ it('lists every database, worst first, and calls none fine that it has not tried
   const text = await run('-A');
   expect(text).toMatch(/^shop +stuck +redis +blocked +- +none +none$/m);
   expect(text).toContain('$ perdure why sts/stuck -n shop');
+
+  const list = (target, ...rest) =>
+    target.resource === 'datapolicies'
+      ? Promise.reject(new StatusError(403, 'Forbidden', 'forbidden'))
+      : cluster.client.list(target, ...rest);
+  const { databases } = await explainAll({ client: Object.assign(Object.create(cluster.client), { list }) });
+  expect(databases[1]).toMatchObject({ name: 'db', failover: 'unknown' });
 });

@@ -94,8 +94,10 @@ function backupsOf(set: StatefulSet, observed: Observed, records: Records): Data
 /** The read replicas of a chart have their own StatefulSet, and share their leader's DataPolicy. */
 function failoverOf({ subject, data }: Chain, profile: string | undefined, world: World): DatabaseRow['failover'] {
   if (restartOf(profile).standbys === undefined) return null;
+  const { policies } = world.observed;
+  if (policies === undefined) return 'unknown';
   const policy = [subject.name, ...(data?.partners ?? [])]
-    .map((name) => policyFor(subject.namespace, name, world.observed.policies ?? []))
+    .map((name) => policyFor(subject.namespace, name, policies))
     .find((each) => policySpec(each).failsOver);
   if (policy === undefined) return 'off';
   const { status } = failoverCondition(policy.status ?? {}, world.now) ?? {};

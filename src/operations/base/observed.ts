@@ -166,7 +166,7 @@ export interface Observed extends Objects {
   readonly restartEffects?: Readonly<Record<string, readonly string[]>>;
   /** What runs in the StatefulSets that have no profile, by `NAMESPACE/NAME`. */
   readonly recognized?: Readonly<Record<string, Recognition>>;
-  /** DataPolicies, if the cluster has the CRD. */
+  /** DataPolicies, if they were listed. */
   readonly policies?: readonly KubeObject[];
   /** The Leases of `perdure operator` in all namespaces, if the StatefulSet has a policy and the user may list them. */
   readonly operatorLeases?: readonly Lease[];

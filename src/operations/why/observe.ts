@@ -204,11 +204,12 @@ export async function observeAll(client: Client, namespace: string): Promise<Obs
   const [listings, beside, policies] = await Promise.all([
     Promise.all(lists),
     listForChecks(client, namespace),
-    policiesOf(client, { ...DATA_POLICIES, ...place }),
+    tryList(client, 'statefulSets', { ...DATA_POLICIES, ...place }),
   ]);
+  const arePoliciesKnown = policies.unseen === undefined || policies.unseen === NOT_SERVED;
   return extended(merged(listings), beside, {
-    policies,
-    ...(policies.length > 0 && (await observeOperator(client))),
+    ...(arePoliciesKnown && { policies: policies.items }),
+    ...(policies.items.length > 0 && (await observeOperator(client))),
   });
 }
 

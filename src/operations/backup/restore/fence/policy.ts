@@ -77,7 +77,13 @@ export async function withoutEgress(
   profile: DataProfile | undefined,
 ): Promise<readonly KubeObject[]> {
   const { namespace = '', name } = set.metadata;
-  if (context.accepted?.includes('open-network')) return objects;
+  if (context.accepted?.includes('open-network')) {
+    context.warn(
+      'accepted',
+      'no NetworkPolicy is added to keep the copy from its source, or from what its source uses',
+    );
+    return objects;
+  }
   await checkStoresClosed(context, set, objects);
   const hasRole = source.saved.some(({ kind }) => kind === 'RoleBinding');
   const api = hasRole ? await findApiServer(context) : undefined;
