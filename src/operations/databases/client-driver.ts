@@ -41,6 +41,8 @@ export interface ClientDriver {
   readonly mayBeOpen?: true;
   /** The server blocks a host that keeps connecting without a handshake, so its port is never just opened and closed. */
   readonly needsHandshake?: true;
+  /** The server treats clients by their address, and `attempt` needs nothing from a member but the client program. */
+  readonly triesFromClients?: true;
   /** Logs in and reads. Resolves with the client's error, a `READ_ONLY` line, or null. Rejects if the client could not be run. */
   attempt(session: Session, from: Peer, attempt: Attempt): Promise<string | null>;
   /**

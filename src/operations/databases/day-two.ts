@@ -36,6 +36,7 @@ import { mysqlVersions } from './mysql/upgrade/index.ts';
 import { OPENSEARCH } from './opensearch/index.ts';
 import { opensearchVersions } from './opensearch/upgrade/index.ts';
 import { patroniClient } from './patroni/diagnosis/client.ts';
+import { patroniLog } from './patroni/diagnosis/log.ts';
 import { PATRONI } from './patroni/index.ts';
 import { patroniRestarts } from './patroni/restart/index.ts';
 import { patroniVersions } from './patroni/upgrade/index.ts';
@@ -78,7 +79,7 @@ export const MANAGED: readonly ManagedDatabase[] = [
     ...PATRONI,
     ...patroniVersions,
     ...patroniRestarts,
-    diagnosis: { slots: postgresqlSlots, client: patroniClient, log: postgresqlLog },
+    diagnosis: { slots: postgresqlSlots, client: patroniClient, log: patroniLog },
   },
   {
     ...MYSQL,

@@ -9,8 +9,14 @@ export const noFailover = reasons({
     `no member can take over from ${p.leader}: its failover manager sts/${p.name} is down, or does not reach it`,
   FailoverManagerUnknown: (p: Leader & { name: string; error: string }) =>
     `it is unknown whether a member can take over from ${p.leader}: its failover manager sts/${p.name} does not answer (${p.error})`,
-  FailoverQuorumLost: (p: Leader & { responding: number }) =>
-    `there is no automatic failover of ${p.leader}: with ${counted(p.responding, 'Sentinel')} in reach, there is no quorum`,
+  FailoverQuorumLost: (p: Leader & { responding: number; needed?: number; gone?: number }) =>
+    [
+      `there is no automatic failover of ${p.leader}: with ${counted(p.responding, 'Sentinel')} in reach, there is no quorum`,
+      ...(p.needed === undefined ? [] : [`A failover needs ${counted(p.needed, 'vote')}`]),
+      ...(p.gone
+        ? [`The Sentinels still count ${counted(p.gone, 'peer that is', 'peers that are')} down or gone`]
+        : []),
+    ].join('. '),
   NoPromotableReplica: (p: Leader & { setting: string }) =>
     `no member can take over from ${p.leader}: ${p.setting} is 0 on all its replicas`,
 });

@@ -32,12 +32,15 @@ export function leaderOf({ shard }: Pick<MemberFacts, 'shard'>, data: SetDataFac
   return leaders.length === 1 ? leaders[0] : undefined;
 }
 
-/**
- * The member to compare identities with: the leader or, if there is no leader, the first member that reports an
- * identity.
- */
-export const referenceOf = (of: Pick<MemberFacts, 'shard'>, data: SetDataFacts): MemberFacts | undefined =>
-  leaderOf(of, data) ?? data.members.find(({ shard, identity }) => shard === of.shard && identity?.known);
+/** The member to compare identities with: the leader or, without a single one, the first with the most common identity. */
+export function referenceOf(of: Pick<MemberFacts, 'shard'>, data: SetDataFacts): MemberFacts | undefined {
+  const leader = leaderOf(of, data);
+  if (leader !== undefined) return leader;
+  const known = data.members.filter(({ shard, identity }) => shard === of.shard && identity?.known);
+  const ids = known.map(({ identity }) => identity?.known && identity.value.id);
+  const counts = ids.map((id) => ids.filter((each) => each === id).length);
+  return known[counts.indexOf(Math.max(...counts))];
+}
 
 const isPartOf = ({ id, of, position = Number.POSITIVE_INFINITY }: Identity, whole: Identity): boolean =>
   of === 'server' || id === whole.id || (id === whole.parent?.id && position <= whole.parent.until);

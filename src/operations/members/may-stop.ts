@@ -181,7 +181,9 @@ export function withoutQuorum(data: SetDataFacts, stopping: string, maxLag: numb
   const counts = { responding: responding.length, voters, quorum };
   if (responding.length < quorum) return needed.QuorumLost(counts);
   if (staying.length < quorum) return needed.NeededForQuorum(counts);
-  return needed.QuorumLagging({ current: staying.length - behind.length, voters, quorum, behind });
+  const diverged = staying.map((member) => whyDiverged(member, data)).find((why) => why?.reason === 'IdentityDiffers');
+  // A member with other data is not behind, and may have the only copy.
+  return diverged ?? needed.QuorumLagging({ current: staying.length - behind.length, voters, quorum, behind });
 }
 
 function neededVoters(data: SetDataFacts, maxLag: number): readonly Needed[] {

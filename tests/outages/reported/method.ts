@@ -30,13 +30,26 @@ export const METHOD_OUTAGES: Record<string, Outage> = {
     },
   },
   'an account that is read-only': {
-    says: /^clients cannot write through .* as app like pod app: default_transaction_read_only is on$/,
+    says: /^clients cannot write through .* as app from pod app: default_transaction_read_only is on$/,
     async cause(scene) {
       await scene.start(POSTGRESQL);
       await sql(scene, `create role app login password '${PASSWORD}'`);
       await sql(scene, 'alter role app set default_transaction_read_only = on');
       const DATABASE_URL = `postgres://app:${PASSWORD}@db:5432/postgres`;
       await scene.runApplication('psql $DATABASE_URL -c "create table t ()"', /read-only/, { DATABASE_URL });
+    },
+  },
+  "a client's address that is blocked": {
+    says: /^clients cannot log in .* from pod app: .*is blocked because of many connection errors/,
+    async cause(scene) {
+      // The server counts a host's errors only if it resolves names.
+      await scene.start({
+        ...MARIADB,
+        start: MARIADB.start.replace('--skip-name-resolve  ', '--max-connect-errors=2 '),
+      });
+      const abort = '(exec 3<>/dev/tcp/db/3306; read -rn1 <&3)';
+      const script = `for n in 1 2 3; do ${abort}; done; ${client(`-uapp -p${PASSWORD}`)}`;
+      await scene.runApplication(script, /is blocked/, { DB_HOST: 'db', DB_USER: 'app', DB_PASSWORD: PASSWORD });
     },
   },
   'a password that has expired': {
@@ -69,7 +82,7 @@ export const METHOD_OUTAGES: Record<string, Outage> = {
     },
   },
   'a client that requires TLS': {
-    says: /like pod app: server does not support SSL/,
+    says: /from pod app: server does not support SSL/,
     async cause(scene) {
       await scene.start(POSTGRESQL);
       const DATABASE_URL = `postgres://postgres:${PASSWORD}@db/postgres?sslmode=require`;
@@ -77,7 +90,7 @@ export const METHOD_OUTAGES: Record<string, Outage> = {
     },
   },
   'a database number that Redis lacks': {
-    says: /like pod app: ERR DB index is out of range/,
+    says: /with the account of pod app: ERR DB index is out of range/,
     async cause(scene) {
       await scene.start(REDIS);
       await scene.runApplication(cli('SELECT 20'), /out of range/, { REDIS_URL: `redis://:${PASSWORD}@db:6379/20` });

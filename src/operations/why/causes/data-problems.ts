@@ -2,12 +2,12 @@
 // file.
 
 import { type Cause, cause, type Found } from '../../base/cause.ts';
-import { perdure } from '../../base/commands.ts';
+import { kubectl, perdure } from '../../base/commands.ts';
 import { setOf } from '../../base/facts/owner.ts';
 import { isReady, isTerminating } from '../../base/facts/pod-facts.ts';
 import { reportsOf } from '../../base/facts/reports.ts';
 import { setFacts } from '../../base/facts/set-facts.ts';
-import { type Fix, fix } from '../../base/finding.ts';
+import { type Fix, fix, risk } from '../../base/finding.ts';
 import type { StatefulSet } from '../../base/observed.ts';
 import { type Reason, reason } from '../../base/reason.ts';
 import { listed } from '../../base/text.ts';
@@ -17,6 +17,7 @@ import type { DataProblem } from '../../members/assess.ts';
 import { managerOf, whyManagerFails } from '../../members/failover-manager.ts';
 import { clients } from '../../members/reasons.ts';
 import { containerFor } from '../../members/select.ts';
+import { responds } from '../../members/verdicts.ts';
 import { clientFixes } from '../client-fixes.ts';
 import { dataHealthOf } from '../data-health.ts';
 import { rebuildFix } from '../day-two.ts';
@@ -85,7 +86,9 @@ const severalLeaders = problemCause(
     const leaders = [why.params.leaders].flat().map(String);
     const reports = reportsOf(set, world)?.members.filter(({ name }) => leaders.includes(name)) ?? [];
     const newest = Math.max(...reports.map(({ term }) => term ?? 0));
-    const stale = reports.filter(({ term }) => term !== null && term < newest).map(({ name }) => name);
+    // The terms of different databases say nothing about each other.
+    const isOneDatabase = new Set(reports.map(({ identity }) => identity?.known && identity.value.id)).size === 1;
+    const stale = reports.filter(({ term }) => isOneDatabase && term !== null && term < newest).map(({ name }) => name);
     return {
       says: reason(
         'MultipleLeaders',
@@ -100,10 +103,13 @@ const severalLeaders = problemCause(
 const noLeader = problemCause(
   'no-leader',
   'Followers can be Ready and serve reads while no member accepts writes.',
-  // Lower the severity if a member is not serving, because that member may be a leader that is restarting. The findings
-  // about its pod show whether the user has to intervene.
-  (_, set, world) =>
-    setFacts(set, world).members.every(({ name }) => isServing(set, name, world)) ? {} : { severity: 'warning' },
+  // Lower the severity if a member neither serves nor answers, because it may be a leader that is restarting. The
+  // findings about its pod show whether the user has to intervene.
+  (_, set, world) => {
+    const answering = reportsOf(set, world)?.members.filter(responds) ?? [];
+    const isUp = (name: string): boolean => isServing(set, name, world) || answering.some((each) => each.name === name);
+    return setFacts(set, world).members.every(({ name }) => isUp(name)) ? {} : { severity: 'warning' };
+  },
 );
 
 const memberLags = problemCause(
@@ -158,13 +164,30 @@ function managerTrouble(set: StatefulSet, world: World): readonly Pick<Found, 's
   return why === null ? [] : [{ says: quoted(why, world), ways }];
 }
 
+function forgetPeersFix({ why, member = '', severity }: DataProblem, set: StatefulSet, world: World): readonly Fix[] {
+  const { namespace = '' } = set.metadata;
+  const container = containerFor(set, undefined, world.pod(namespace, member)?.spec.containers);
+  if (!why.params.gone || container === undefined) return [];
+  const shell = kubectl(namespace, 'exec', '-it', member, '-c', container.name, '--', 'sh');
+  const reset = "if those peers are gone for good, run SENTINEL RESET '*' on each Sentinel, 30 s apart";
+  if (severity !== 'blocking') return [fix(reset, shell)];
+  // A reset also forgets the replicas, and only the master can name them again.
+  const force = `run SENTINEL FAILOVER with the master's name, which needs no votes. Once a master is up, and ${reset}`;
+  return [fix(force, shell, risk('the promoted replica may lack the last writes'))];
+}
+
 const failoverImpossible = cause({
   id: 'no-failover',
   kind: 'StatefulSet',
   applies(set, world) {
-    const reported = (dataHealthOf(set, world)?.problems ?? []).map(({ why }) => why).filter(isNoFailover);
-    const distinct = [...new Map(reported.map((why) => [JSON.stringify(why), why])).values()];
-    return [...distinct.map((why) => ({ says: quoted(why, world) })), ...managerTrouble(set, world)].map(
+    const reported = (dataHealthOf(set, world)?.problems ?? []).filter(({ why }) => isNoFailover(why));
+    const distinct = [...new Map(reported.map((problem) => [JSON.stringify(problem.why), problem])).values()];
+    const own = distinct.map((problem) => ({
+      severity: SEVERITIES[problem.severity],
+      says: quoted(problem.why, world),
+      ways: forgetPeersFix(problem, set, world),
+    }));
+    return [...own, ...managerTrouble(set, world)].map(
       (found): Found => ({
         severity: 'warning',
         rule: {

@@ -5,10 +5,12 @@ import { setFacts } from '../../base/facts/set-facts.ts';
 import type { Pod, Service, StatefulSet } from '../../base/observed.ts';
 import { reason } from '../../base/reason.ts';
 import type { World } from '../../base/world.ts';
+import { dataHealthOf } from '../data-health.ts';
 import { servicePort } from './service-port.ts';
 import { knownPorts, servicePortUnused } from './service-port-unused.ts';
 import { serviceWithoutPods } from './service-without-pods.ts';
 
+const LEADER = /^(primary|leader|master)$/;
 const FOLLOWERS = /^(replica|follower|slave|standby|secondary)/;
 
 const matches = ({ spec }: Service, labels: Readonly<Record<string, string>> = {}): boolean =>
@@ -24,8 +26,11 @@ function isMeantFor(service: Service, set: StatefulSet, pods: readonly Pod[], wo
   // Skip the governing Service, which the cause `governing-service` covers. Also skip a Service for followers if the
   // StatefulSet has only one pod, because that Service is expected to be empty.
   if (name === set.spec.serviceName) return false;
-  if (pods.length === 1 && Object.values(service.spec.selector ?? {}).some((value) => FOLLOWERS.test(value)))
-    return false;
+  const selects = (role: RegExp): boolean =>
+    Object.values(service.spec.selector ?? {}).some((value) => role.test(value));
+  if (pods.length === 1 && selects(FOLLOWERS)) return false;
+  // A Service for the leader is rightly empty while there is none.
+  if (selects(LEADER) && dataHealthOf(set, world)?.problems.some(({ why }) => why.reason === 'NoLeader')) return false;
   const ports = [
     ...knownPorts(pods[0]!, world),
     ...containersOf(pods[0]!).flatMap(({ spec }) => (spec.ports ?? []).map((each) => each.name)),

@@ -2,6 +2,7 @@
 import type { ProbeStep } from '../../base/triage.ts';
 import { type Attempt, type ClientDriver, PROBE_USER, READ_ONLY } from '../../databases/client-driver.ts';
 import type { Peer, Session } from '../../databases/driver.ts';
+import type { ClientPod } from './logins.ts';
 import { notTried, type Result, runProbes } from './member-probes.ts';
 
 export interface Prober {
@@ -50,6 +51,20 @@ export const logIn = ({ session, driver, from }: Prober, attempt: Attempt): Prom
     (error) => verdictOf(error, driver),
     ({ message }: Error) => ({ kind: 'unknown', message }),
   );
+
+/**
+ * Logs in from a client's own container. Undefined if that proves nothing, as when the container lacks the database's
+ * client program.
+ */
+export async function logInFrom(prober: Prober, client: ClientPod, attempt: Attempt): Promise<Verdict | undefined> {
+  const { pod, container } = client;
+  if (!prober.driver.triesFromClients || pod.status.phase !== 'Running') return undefined;
+  const from = { name: pod.metadata.name ?? '', pod, container, ready: true, leaving: false, outdated: false };
+  // The administrator's credentials must not reach an application's pod.
+  const exec: Session['exec'] = (peer, words, options) => prober.session.exec(peer, words, { ...options, bare: true });
+  const verdict = await logIn({ ...prober, from, session: { ...prober.session, exec } }, attempt);
+  return verdict.kind === 'unknown' ? undefined : verdict;
+}
 
 /** Connects without a real account. */
 export const greet = async (prober: Prober, address: Address): Promise<Verdict> =>

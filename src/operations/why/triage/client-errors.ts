@@ -1,6 +1,8 @@
 // Reads the probes in the light of the errors that real clients get.
 import { kubectl } from '../../base/commands.ts';
+import { isOwnedBy } from '../../base/facts/owner.ts';
 import { type Finding, fix } from '../../base/finding.ts';
+import type { Pod } from '../../base/observed.ts';
 import { reason } from '../../base/reason.ts';
 import type { Triage } from '../../base/triage.ts';
 import type { World } from '../../base/world.ts';
@@ -12,12 +14,15 @@ const driverOf = ({ profile }: Triage) => managedBy(profile)?.diagnosis?.client;
 const matching = (pattern: RegExp | undefined, triage: Triage, world: World): readonly RankedGroup[] =>
   errorsOf(triage, world).filter(({ message }) => pattern?.test(message));
 
-/** A rejection of the probe's address is a failure only while the server rejects other addresses too. */
+/** A rejection of a member's address is a failure only while the server rejects other addresses too. */
 export function withoutOwnRejections(triage: Triage, world: World): Triage {
   const driver = driverOf(triage);
   if (matching(driver?.rejectsAddress, triage, world).some(({ isCurrent }) => isCurrent)) return triage;
+  const set = world.statefulSet(triage.namespace, triage.set);
+  const memberNamed = (name: string): Pod | undefined =>
+    world.observed.pods.find((pod) => pod.metadata.name === name && set !== undefined && isOwnedBy(pod, set));
   const steps = triage.steps.map((step) =>
-    step.outcome === 'failed' && rejectsOwnAddress(step.message ?? '', world.pod(triage.namespace, step.pod), driver)
+    step.outcome === 'failed' && rejectsOwnAddress(step.message ?? '', memberNamed(step.pod), driver)
       ? { ...step, outcome: 'not-tried' as const, message: `clients have another address: ${step.message}` }
       : step,
   );

@@ -1,7 +1,7 @@
 // Tries a database as a client: resolves each Service, connects, and logs in. The first failure ends a route.
 import type { ProbeStep } from '../../base/triage.ts';
 import type { World } from '../../base/world.ts';
-import { type Address, connectResult, greet, knock, logIn, type Prober, type Verdict } from './attempts.ts';
+import { type Address, connectResult, greet, knock, logIn, logInFrom, type Prober, type Verdict } from './attempts.ts';
 import type { ClientPod, Login } from './logins.ts';
 import { type MemberResults, notTried, type Result } from './member-probes.ts';
 import { closedBy, deniedBy, type Route } from './routes.ts';
@@ -147,19 +147,25 @@ export async function tryAsClient(prober: Prober, plan: ClientPlan, world: World
     const key = JSON.stringify([login.user, login.password]);
     if (silent.has(target) || tried.has(key) || tried.size >= MAX_LOGINS) return;
     tried.add(key);
-    const verdict = plan.excuse(login, client !== undefined) ?? (await logIn(prober, { ...address, ...login }));
+    const attempt = { ...address, ...login };
+    const excuse = plan.excuse(login, client !== undefined);
+    const firstHand = client && excuse === undefined ? await logInFrom(prober, client, attempt) : undefined;
+    const verdict = excuse ?? firstHand ?? (await logIn(prober, attempt));
     if (verdict.kind === 'unreachable') silent.add(target);
     const mayBeUnused = verdict.kind !== 'served' && driver.mayBeUnused?.test(verdict.message);
     const blamesPassword = verdict.kind === 'rejected' && !mayBeUnused;
     const hasExpired = blamesPassword && plan.hasExpired(login);
     const othersWork = steps.some(({ step, outcome }) => step === 'login' && outcome === 'passed');
-    const whose = client === undefined ? '' : ` like pod ${client.pod.metadata.name}`;
+    const { name } = client?.pod.metadata ?? {};
+    const origin = firstHand ? ` from pod ${name}` : ` from ${from.name}, with the account of pod ${name}`;
+    const whose = client === undefined ? '' : origin;
     // A client with several hosts passes over a read-only one, but has nothing better than `from`, which leads if any member does.
     const hasNoOther = client?.fallbacks.length === 0 || (client && address.host === from.pod.status.podIP);
     const isPartial = client === undefined ? mayBeUnused || othersWork : mayGoElsewhere(client);
     add('login', `${target} as ${login.user || 'the default user'}${whose}`, loginResult(verdict, login, hasExpired), {
       ...(hasNoOther && verdict.kind === 'served' && verdict.readOnly && { readOnly: verdict.readOnly }),
       ...(blamesPassword && !hasExpired && login.secret !== undefined && { secret: login.secret }),
+      ...(firstHand && name !== undefined && { pod: name }),
       affects: isPartial ? 'some' : 'all',
     });
   }
@@ -186,7 +192,7 @@ export async function tryAsClient(prober: Prober, plan: ClientPlan, world: World
     for (const client of clients)
       if (client.login !== undefined) await logInAt(path, client.login, client);
       else if (!clients.some(({ pod, login }) => pod === client.pod && login))
-        add('login', `${path.target} like pod ${client.pod.metadata.name}`, notTried('its variables give no account'));
+        add('login', `${path.target} for pod ${client.pod.metadata.name}`, notTried('its variables give no account'));
     for (const login of own ?? []) await logInAt(path, login);
     const hasResult = steps.some(({ step, outcome }) => step === 'login' && outcome !== 'not-tried');
     if (own !== undefined && !hasResult) add('login', path.target, await withoutAccount(prober, path.address));

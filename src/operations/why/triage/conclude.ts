@@ -28,6 +28,8 @@ const SYMPTOMS: ReadonlySet<string> = new Set([
   ...['member-lags', 'member-silent'],
 ]);
 
+const WITHOUT_SUCCESSOR: ReadonlySet<string> = new Set(['cannot-fail-over', 'no-failover']);
+
 const KNOWN: ReadonlySet<string> = new Set(['clients-affected', 'service-broken']);
 
 /** Logins fail too if the leader has lost its data, and repairing them would send clients to it. */
@@ -163,6 +165,8 @@ function isLastService({ cause }: Finding, triage: Triage, world: World): boolea
 
 const blocking = (finding: Finding): Finding => ({ ...finding, severity: 'blocks' });
 
+const isLeaderless = ({ cause, severity }: Finding): boolean => cause === 'no-leader' && severity === 'blocks';
+
 const isAboutPod = (finding: Finding): boolean => finding.subject.kind === 'Pod' || finding.because.some(isAboutPod);
 
 function concluded(findings: readonly Finding[], triage: Triage, world: World): readonly Finding[] {
@@ -171,6 +175,7 @@ function concluded(findings: readonly Finding[], triage: Triage, world: World): 
   // Errors are quoted once for the whole database, and once more for a pod that is down.
   const [explained] = own
     .filter((finding) => failure === undefined || isAboutPod(finding))
+    .toSorted((a, b) => Number(isLeaderless(b)) - Number(isLeaderless(a)))
     .flatMap((finding) => {
       const found = withErrors(finding, triage, world);
       return found === undefined ? [] : [{ finding, found }];
@@ -182,13 +187,16 @@ function concluded(findings: readonly Finding[], triage: Triage, world: World): 
   const alarming = failure || explained ? [] : errorsOf(triage, world).filter(({ isAlarming }) => isAlarming);
   // A finding that already blocks, such as a read-only leader, says more.
   const readOnly = own.some(({ severity }) => severity === 'blocks') ? undefined : readOnlyFinding(triage, world);
+  const isDataLost = rest.some((finding) => DATA_LOSSES.has(finding.reason));
   const ordered = [
     ...rest.filter((finding) => finding.reason === 'OperationUnfinished'),
-    // A failover that is refused is why the outage lasts, and its fixes are what ends it.
-    ...rest.filter(({ cause, severity }) => cause === 'cannot-fail-over' && severity === 'blocks'),
+    // A failover that does not happen is why the outage lasts, and its fixes are what ends it.
+    ...rest.filter(({ cause, severity }) => WITHOUT_SUCCESSOR.has(cause) && severity === 'blocks'),
     ...rest.filter((finding) => failure !== undefined && DATA_LOSSES.has(finding.reason)),
     ...(failure === undefined ? [] : [withOtherErrors(failure, triage, world)]),
     ...(readOnly === undefined ? [] : [readOnly]),
+    // Without a leader, the other members may fail their probes too.
+    ...rest.filter((finding) => isLeaderless(finding) && !isDataLost),
     // A rule that knows the trouble has a fix for it, so it comes before the quote.
     ...rest.filter(({ cause, severity }) => severity === 'warning' && KNOWN.has(cause)),
     ...(explained === undefined || isUnsolved(explained.found) ? [] : [explained.found]),

@@ -1,7 +1,7 @@
 // Works out how clients log in: from the variables of the pods that name a Service, and from those of the server.
 import { accountsOf } from '../../accounts/find.ts';
 import { type Sources, settingOf, type Value, type Values, valuesIn } from '../../accounts/sources.ts';
-import type { Pod, StatefulSet } from '../../base/observed.ts';
+import type { Container, Pod, StatefulSet } from '../../base/observed.ts';
 import type { ClientDriver } from '../../databases/client-driver.ts';
 import type { DataProfile } from '../../databases/profile.ts';
 import { containerFor } from '../../members/select.ts';
@@ -22,6 +22,8 @@ export interface Login {
 /** A pod that is configured to connect to a Service. */
 export interface ClientPod {
   readonly pod: Pod;
+  /** The container whose variables name it. */
+  readonly container: Container;
   readonly service: string;
   /** Undefined if its variables name none. */
   readonly port: number | undefined;
@@ -137,9 +139,10 @@ export function clientsIn(
 ): readonly ClientPod[] {
   const connections = pod.spec.containers.flatMap((container) => {
     const values = valuesIn(container, pod.spec, sources);
-    return [...values].flatMap(([name, value]) => [fromUrls(value, driver), fromGroup(name, values)]);
+    const all = [...values].flatMap(([name, value]) => [fromUrls(value, driver), fromGroup(name, values)]);
+    return all.map((settings) => ({ container, settings }));
   });
-  return connections.flatMap((settings) => {
+  return connections.flatMap(({ container, settings }) => {
     const named = settings.map(({ host }) => serviceIn(host, services, pod.metadata.namespace ?? ''));
     return settings.flatMap((setting, at): readonly ClientPod[] => {
       const service = named[at];
@@ -147,7 +150,7 @@ export function clientsIn(
       const isRepeated = settings.slice(0, at).some(({ port }, n) => named[n] === service && port === setting.port);
       if (service === undefined || isRepeated) return [];
       const port = Number(setting.port) || undefined;
-      return [{ pod, service, port, login: loginOf(setting, driver), fallbacks: named.toSpliced(at, 1) }];
+      return [{ pod, container, service, port, login: loginOf(setting, driver), fallbacks: named.toSpliced(at, 1) }];
     });
   });
 }

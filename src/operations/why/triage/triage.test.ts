@@ -194,7 +194,7 @@ describe('as a client', () => {
     const { commands, state } = await withUrl('postgres://app:app-password@db:5432/shop?sslmode=verify-full');
     expect([state, commands.filter((each) => each.endsWith('5432 require')).length]).toEqual(['fine', 1]);
     const { text, headline } = await withUrl('postgres://app@db/shop');
-    expect(text).toMatch(/not tried .* like pod app: its variables give no/);
+    expect(text).toMatch(/not tried .* for pod app: its variables give no/);
     expect(headline).toMatch(/^no blocker found/);
   });
 

@@ -24,6 +24,7 @@ export const clientFor = (flavor: Flavor): ClientDriver => ({
   conventions: mysqlAccounts.conventions.slice(0, 2),
   databases: ['MARIADB_DATABASE', 'MYSQL_DATABASE'],
   needsHandshake: true,
+  triesFromClients: true,
   attempt: (session, from, attempt) => attemptWith([ATTEMPT], session, from, attempt, flavor),
   restrictions: shell([...loginTo(flavor), 'sql -e "$1"'], `${LOCKABLE[flavor]}; ${RESTRICTIONS}`),
   errors: {

@@ -18,6 +18,7 @@ union all select 'expired ' || rolname from pg_roles where rolvaliduntil < now()
 
 export const postgresqlClient: ClientDriver = {
   port: 5432,
+  triesFromClients: true,
   schemes: /^(jdbc:)?postgres(ql)?(\+\w+)?$/,
   conventions: postgresqlAccounts.conventions,
   databases: ['POSTGRES_DB', 'POSTGRES_DATABASE', 'POSTGRESQL_DATABASE'],

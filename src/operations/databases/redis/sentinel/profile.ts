@@ -12,10 +12,10 @@ import OBSERVE from './observe.sh?raw' with { type: 'text' };
 import {
   mastersOnlyOf,
   nextReset,
+  quorumNotices,
   type Sentinel,
   sentinelOf,
   whyMasterDown,
-  whyNoQuorum,
   whyNotLeave,
   whyNotStop,
   whyUnhealthy,
@@ -46,7 +46,7 @@ const reportOf = (sentinel: Sentinel, all: readonly Sentinel[]): Report => ({
   writes: { refusal: whyMasterDown(sentinel) },
   soleCopies: soleCopiesOf(mastersOnlyOf(sentinel, all).map((name) => `the configuration of master ${name}`)),
   mayStop: unless(whyNotStop(sentinel, all)),
-  notices: whyNoQuorum(sentinel).map((why) => ({ severity: 'warning', why })),
+  notices: quorumNotices(sentinel),
 });
 
 async function observe(session: Session): Promise<Record<string, Report>> {

@@ -4,9 +4,9 @@ import RECORDED from '../testing/redis-7-sentinel.txt?raw' with { type: 'text' }
 import { redisSentinel } from './profile.ts';
 import {
   nextReset,
+  quorumNotices,
   type Sentinel,
   sentinelOf,
-  whyNoQuorum,
   whyNotLeave,
   whyNotStop,
   whyUnhealthy,
@@ -90,5 +90,20 @@ it.each([
   ['ab', 'c', 3, 1],
   ['a', 'bc', 1, 1],
 ])('the Sentinels %s, with %s down and a quorum of %i, lack the quorum for %i masters', (up, down, quorum, count) => {
-  expect(whyNoQuorum(sentinels(up, down, { quorum })[0]!)).toHaveLength(count);
+  expect(quorumNotices(sentinels(up, down, { quorum })[0]!)).toHaveLength(count);
+});
+
+it('does not take a peer that finds the master down for one that is down itself', () => {
+  const text = RECORDED.replaceAll(/^(flags\r?\nsentinel)/gm, '$1,master_down');
+  expect(text).not.toBe(RECORDED);
+  expect(sentinelOf({ name: 'a', leaving: false }, text).masters[0]!.peers).toMatchObject([
+    { down: false },
+    { down: false },
+  ]);
+});
+
+it('names the peers that are gone as the cause of a failover that does not happen', () => {
+  expect(quorumNotices(sentinels('abc', 'defg', { down: true })[0]!)).toMatchObject([
+    { severity: 'blocking', why: { params: { responding: 3, needed: 4, gone: 4 } } },
+  ]);
 });

@@ -1,3 +1,4 @@
+import type { Notice } from '../../../base/member-facts.ts';
 import type { Reason } from '../../../base/reason.ts';
 import { noFailover } from '../../failover-reasons.ts';
 import { infoOf, versionIn } from '../info.ts';
@@ -41,8 +42,9 @@ function recordsOf(text = ''): readonly ReadonlyMap<string, string>[] {
   return records;
 }
 
+/** A peer's flag `master_down` only says that it finds the master down. */
 const isDown = (record: ReadonlyMap<string, string>): boolean =>
-  /_down|failover_in_progress/.test(record.get('flags') ?? '');
+  /\b[so]_down\b|failover_in_progress/.test(record.get('flags') ?? '');
 
 /** Parses the output of observe.sh. */
 export function sentinelOf({ name, leaving }: Pick<Sentinel, 'name' | 'leaving'>, text: string): Sentinel {
@@ -97,10 +99,13 @@ const votesNeeded = ({ quorum, peers }: Pick<Monitored, 'quorum' | 'peers'>): nu
   Math.max(quorum, Math.floor((peers.length + 1) / 2) + 1);
 
 /** The masters that this Sentinel and the peers that it reaches could not fail over. */
-export const whyNoQuorum = ({ masters }: Sentinel): readonly Reason[] =>
+export const quorumNotices = ({ masters }: Sentinel): readonly Notice[] =>
   masters.flatMap((master) => {
-    const responding = 1 + master.peers.filter(({ down }) => !down).length;
-    return responding < votesNeeded(master) ? noFailover.FailoverQuorumLost({ leader: master.name, responding }) : [];
+    const gone = master.peers.filter(({ down }) => down).length;
+    const responding = 1 + master.peers.length - gone;
+    const needed = votesNeeded(master);
+    const why = noFailover.FailoverQuorumLost({ leader: master.name, responding, needed, gone });
+    return responding < needed ? { severity: master.down ? 'blocking' : 'warning', why } : [];
   });
 
 /**
