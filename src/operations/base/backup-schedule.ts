@@ -196,3 +196,10 @@ export function covers(schedule: BackupSchedule, { metadata }: Pick<KubeObject, 
 
 /** On a workload that was restored without the schedule that it had. The value is its UID, so a copy does not count. */
 export const UNPROTECTED_ANNOTATION = 'perdure.dev/unprotected';
+
+/**
+ * Whether a backup's path can go into a suggested command. Whoever may write the object chooses the path, so it must not
+ * look like an option. Only a Job can reach a restic repository on a claim.
+ */
+export const isReachablePath = (path: string | undefined): path is string =>
+  !!path && !path.startsWith('-') && !path.startsWith('restic:/backups');

@@ -78,6 +78,8 @@ export interface Chain {
   readonly evidence: readonly Evidence[];
   /** The roles and positions that the members report, if they were queried. */
   readonly data?: SetDataFacts;
+  /** The lag that the database's DataPolicy allows, if it has one. */
+  readonly maxLag?: number;
   /** The steps of a client's attempt and of the members' probes, if a database was examined. */
   readonly probes?: readonly ProbeStep[];
   /** The errors that the databases have logged lately, the most telling first. */

@@ -21,7 +21,7 @@ type Cell = string | number | boolean | null | undefined;
  */
 type Column = readonly [string, (member: MemberFacts) => Cell, boolean?];
 
-function columnsOf(data: SetDataFacts, now: number): readonly Column[] {
+function columnsOf(data: SetDataFacts, now: number, maxLag: number): readonly Column[] {
   const hasLeader = data.verdicts !== true;
   const lags: readonly Column[] = hasLeader
     ? [
@@ -39,7 +39,7 @@ function columnsOf(data: SetDataFacts, now: number): readonly Column[] {
     ['FORMAT', ({ format }) => format],
     ['VOTERS', ({ voters }) => voters],
     ['HEALTHY', ({ healthy }) => healthy?.value, !hasLeader],
-    ['MAY STOP', (member) => mayStop(member, data), true],
+    ['MAY STOP', (member) => mayStop(member, data, maxLag), true],
     ['AGE', ({ at }) => ageText(now - at), true],
   ];
   return all.filter(([, value, always]) => always || data.members.some((member) => value(member) != null));
@@ -49,8 +49,8 @@ const cellText = (value: Cell): string =>
   value == null ? '?' : typeof value === 'boolean' ? (value ? 'yes' : 'no') : plain(String(value));
 
 /** Formats the members' reports as a text table. An unknown value is shown as `?`. */
-export function memberTable(data: SetDataFacts, now: number): string {
-  const columns = columnsOf(data, now);
+export function memberTable(data: SetDataFacts, now: number, maxLag = 0): string {
+  const columns = columnsOf(data, now, maxLag);
   const rows = data.members.map((member) => columns.map(([, value]) => cellText(value(member))));
   const table = [columns.map(([heading]) => plain(heading)), ...rows];
   const widths = columns.map((_, column) => Math.max(...table.map((row) => row[column]!.length)));

@@ -1,6 +1,7 @@
 import { deepEqual } from '../../base/json.ts';
 import type { Cause, Found } from '../base/cause.ts';
 import { isReadOnly } from '../base/commands.ts';
+import { policySpec } from '../base/data-policy.ts';
 import { policyOf } from '../base/facts/policy.ts';
 import { reportsOf } from '../base/facts/reports.ts';
 import { controllerSubject, objectsIn } from '../base/facts/workloads.ts';
@@ -218,7 +219,8 @@ export function explain(subject: Subject, observed: Observed, now: number, more?
   const evidence = evidenceOf(subject, roots, ruled, world);
   const set = subject.kind === 'StatefulSet' ? world.statefulSet(subject.namespace, subject.name) : undefined;
   const data = set && reportsOf(set, world);
-  const status = set && policyOf(set, world)?.status;
+  const policy = set && policyOf(set, world);
+  const status = policy?.status;
   const timeline = status?.phase === 'Settled' ? undefined : status?.timeline?.slice(-MAX_TIMELINE_ENTRIES);
   return {
     subject,
@@ -227,6 +229,7 @@ export function explain(subject: Subject, observed: Observed, now: number, more?
     findings,
     evidence,
     ...(data && { data }),
+    ...(data && policy && { maxLag: policySpec(policy).maxLag }),
     ...triageOf(findings, world),
     ...(timeline && { timeline }),
     ...coverageOf(subject, world),

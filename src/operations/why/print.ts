@@ -59,8 +59,8 @@ export function headOf({ state, subject, headline }: Chain, { paint }: PrintOpti
   return `${paint.bold(nameOf(subject))}: ${colour(headline)}`;
 }
 
-export const membersOf = ({ data }: Chain, { now }: PrintOptions): string =>
-  data === undefined ? '' : memberTable(data, now ?? latest(data));
+export const membersOf = ({ data, maxLag }: Chain, { now }: PrintOptions): string =>
+  data === undefined ? '' : memberTable(data, now ?? latest(data), maxLag);
 
 /** What the answer rests on, and what it could not take into account. */
 export function limitsOf(chain: Chain, { width, paint }: PrintOptions): readonly string[] {

@@ -1,5 +1,5 @@
 import { parseTime } from '../../../base/time.ts';
-import { TASKS } from '../../base/backup-schedule.ts';
+import { isReachablePath, TASKS } from '../../base/backup-schedule.ts';
 import { NOTHING_OBSERVED, type StatefulSet } from '../../base/observed.ts';
 import { quoter } from '../../base/quote.ts';
 import { shellQuote } from '../../base/text.ts';
@@ -17,12 +17,8 @@ function backupsOfSet(set: StatefulSet, { cache, flags: { reach = '' } }: ViewCo
   const backups = backupsOf(set, records).map((backup) => ({ ...backup, path: quote(backup.path) }));
   const { schedules } = records;
   const path = backups[0]?.path;
-  // The path is untrusted, because anyone who may create a Backup object can choose it. So suggest no test command if
-  // the path looks like a command-line option.
-  // Only a Job can reach a restic repository on a claim.
-  const isUsable = path && !path.startsWith('-') && !path.startsWith('restic:/backups');
   const key = schedules.some(({ spec }) => spec.encryptionKey) ? ' --key-file KEY_FILE' : '';
-  const test = isUsable ? `perdure restore ${shellQuote(path)} --test${key}${reach}` : undefined;
+  const test = isReachablePath(path) ? `perdure restore ${shellQuote(path)} --test${key}${reach}` : undefined;
   return {
     namespace,
     name,

@@ -4,6 +4,7 @@ import { operationsOnClaim } from '../../base/facts/operations.ts';
 import { memberOfClaim } from '../../base/facts/owner.ts';
 import { fix, losesData } from '../../base/finding.ts';
 import { reason } from '../../base/reason.ts';
+import { backupFix } from '../backup-fix.ts';
 import { replaceClaim } from '../fixes.ts';
 
 /** The volume of a bound claim no longer exists. */
@@ -38,6 +39,7 @@ export const claimLost = cause({
         ...(member === undefined
           ? []
           : [
+              ...backupFix(member.set, member.pod, world),
               fix(
                 `start ${member.pod} on an empty volume`,
                 replaceClaim(namespace, name, member.pod),

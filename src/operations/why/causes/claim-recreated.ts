@@ -8,6 +8,7 @@ import type { PersistentVolume, PersistentVolumeClaim } from '../../base/observe
 import { reason } from '../../base/reason.ts';
 import { ageText } from '../../base/text.ts';
 import type { World } from '../../base/world.ts';
+import { backupFix } from '../backup-fix.ts';
 import { replaceClaim } from '../fixes.ts';
 import { threatToPeers } from '../losses.ts';
 
@@ -31,6 +32,8 @@ export function recoveryFixes(
     kubectl(namespace, 'logs', member, '--tail=50'),
     risk(threat ?? 'one copy of the data is missing until then'),
   );
+  const ofBackup = set === undefined ? [] : backupFix(set, member, world);
+  if (earlier === undefined && ofBackup.length > 0) return [...ofBackup, verify];
   if (earlier === undefined)
     return [
       verify,

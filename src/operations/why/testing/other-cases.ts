@@ -181,6 +181,27 @@ export const CLAIM_CASES: readonly Case[] = [
     ways: [['delete pvc data-web-2 --wait=false', 'loses data of pvc data-web-2']],
   },
   {
+    name: 'its volume was deleted, and there is a backup',
+    subject: it,
+    world: {
+      ...changed(healthy(), { claims: [claim(2, { status: { phase: 'Lost' } })] }, ['pv-2']),
+      beside: [
+        {
+          apiVersion: 'perdure.dev/v1alpha1',
+          kind: 'BackupSchedule',
+          metadata: { name: 'web', namespace: 'shop' },
+          spec: { backup: { schedule: '0 2 * * *' } },
+          status: { lastBackup: { path: 's3://backups/web-1', holdsUntil: '2026-01-15T02:00:00Z' } },
+        },
+      ],
+    },
+    path: ['claim-lost'],
+    state: 'blocked',
+    reason: 'ClaimLost',
+    says: 'PersistentVolume pv-2 no longer exists, so the claim (phase Lost) cannot be mounted',
+    ways: [['restore s3://backups/web-1 --in-place', 'the database loses the writes that the store lacks']],
+  },
+  {
     name: 'deleted while in use',
     subject: it,
     world: changed(healthy(), {

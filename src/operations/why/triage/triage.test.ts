@@ -175,9 +175,11 @@ describe('as a client', () => {
   it("takes the rejection of its own address for a failure only if a client's is rejected too", async () => {
     const rejection = (host: string) => `pg_hba.conf rejects connection for host "${host}", user "app"`;
     const objects = { pods: [APP, pod(0, { status: { podIP: '10.1.0.7' } })] };
-    const login = (user: string) => (user === 'app' ? `FATAL:  ${rejection('10.1.0.7')}` : null);
-    const stateAfter = async (host: string) =>
-      (await why({ objects, login, log: repeated(logged('FATAL', rejection(host))) })).state;
+    const stateAfter = async (host: string) => {
+      const errors = ['sh: psql: not found', `FATAL:  ${rejection('10.1.0.7')}`];
+      const login = () => errors.shift() ?? null;
+      return (await why({ objects, login, log: repeated(logged('FATAL', rejection(host))) })).state;
+    };
     expect([await stateAfter('10.1.0.7'), await stateAfter('10.1.0.99')]).toEqual(['fine', 'blocked']);
   });
 
@@ -375,5 +377,41 @@ describe('wording', () => {
     const running = pod(0, { spec: { initContainers } });
     expect(await reasons({ objects: { statefulSets } })).toContain('InitContainerWaitsForOwnPod');
     expect(await reasons({ objects: { statefulSets, pods: [running] } })).not.toContain('InitContainerWaitsForOwnPod');
+  });
+});
+
+describe('the first finding', () => {
+  it("is Patroni's missing leader and its reason, and not the Service that waits for one", async () => {
+    const selector = { app: 'web', role: 'master' };
+    const ofLeader = service({ metadata: { name: 'web-primary' }, spec: { selector, ports: [{ port: 5432 }] } });
+    const log = [
+      ...repeated(logged('FATAL', 'could not connect to the primary server'), [50, 40, 30]),
+      ...repeated('2026-01-15 11:59:00,000 INFO: My wal position exceeds maximum replication lag'),
+    ];
+    const scene = { profile: 'patroni', objects: { services: [ofLeader] } };
+    const { first, text } = await why({ ...scene, members: [{}, {}, {}], log });
+    expect(first?.says).toBe('there is no leader');
+    expect(first?.because[0]?.says).toMatch(/^web-0 reports INFO "My wal position exceeds/);
+    expect(text).not.toContain('correct the selector');
+  });
+
+  it('does not call the members that share their data behind the one that has other data', async () => {
+    const member = (id: string, more = {}) => ({ identity: { known: true, value: { id } }, ...more });
+    const members = [member('new', { ...LEADER, term: 2 }), member('old', { ...LEADER, term: 3 }), member('old')];
+    const { text } = await why({ members });
+    expect(text).toContain('web-0 holds different data than web-1');
+    expect(text).not.toMatch(/behind|older term/);
+  });
+});
+
+it("logs in from a client's own pod, and says so if it has to use a member", async () => {
+  const loginOf = ({ probes }) => probes.find(({ step, target }) => step === 'login' && target.includes('as app'));
+  const objects = { pods: [APP] };
+  expect(loginOf(await why({ objects }))).toMatchObject({ pod: 'app', target: expect.stringMatching(/from pod app$/) });
+  const errors = ['sh: psql: not found'];
+  expect(loginOf(await why({ objects, login: () => errors.shift() ?? null }))).toMatchObject({
+    pod: 'web-0',
+    outcome: 'passed',
+    target: expect.stringMatching(/from web-0, with the account of pod app$/),
   });
 });
