@@ -1,6 +1,7 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import { PODS, SECRETS, STATEFUL_SETS } from '../../src/client/resources.ts';
 import { contextOf } from '../../src/operations/base/context.ts';
+import { DATA_POLICIES } from '../../src/operations/base/data-policy.ts';
 import { BACKUP_SCHEDULE_CRD } from '../../src/operations/crds/backup-schedule.ts';
 import { BACKUP_CRD, RESTORE_CRD } from '../../src/operations/crds/records.ts';
 import { Journal } from '../../src/operations/custody/journal.ts';
@@ -316,4 +317,24 @@ it('reports a lost connection, leaves that time unobserved, and recovers within 
   const { majority, lanes } = (await watch({ view: 'timeline', ...DB })).history;
   expect(majority[1].fromMs - majority[0].toMs).toBeGreaterThanOrEqual(120_000);
   expect(lanes[2].intervals.at(-1).pod).toBe((await db.pod('db-2')).metadata.uid);
+});
+
+it('does not claim that a set in an unwatched namespace is missing, or that an unknown node is empty', async () => {
+  await start({ namespace: 'default' });
+  await watch({ view: 'sets' });
+  const errorOf = (query: object) => monitor.view(query as ViewQuery).error?.reason;
+  expect(errorOf({ view: 'members', namespace: 'other', name: 'db' })).toBe('Unreadable');
+  expect(errorOf({ view: 'members', namespace: 'default', name: 'gone' })).toBe('NotFound');
+  expect(errorOf({ view: 'topology', node: 'nowhere' })).toBe('NotFound');
+});
+
+it('does not warn about members that the user may not query', async () => {
+  const message = 'pods "db-0" is forbidden: User "viewer" cannot get resource "pods/proxy" in API group ""';
+  await start({}, (request) =>
+    request.includes('pods/proxy') ? new StatusError(403, 'Forbidden', message) : undefined,
+  );
+  await db.settle(db.world.client.delete({ ...DATA_POLICIES, namespace: 'default' }, 'db'));
+  await watch({ view: 'members', ...DB }, 8000);
+  await watch({ view: 'sets' });
+  expect(row().health).toBe('unconfirmed');
 });

@@ -151,6 +151,22 @@ describe.skipIf(kubectl === undefined || !hasChromium)('perdure ui in Chromium',
     await auditView('what-if');
   });
 
+  it('returns to where the user was after Back', async () => {
+    const viewport = page.viewportSize()!;
+    await page.setViewportSize({ width: viewport.width, height: 200 });
+    onTestFinished(() => page.setViewportSize(viewport));
+    await show(page, '/sets/shop/orders/members');
+    const link = page.locator('main a.name').last();
+    await link.scrollIntoViewIfNeeded();
+    const position = await page.evaluate('scrollY');
+    expect(position).toBeGreaterThan(0);
+    await link.click();
+    await page.locator('.loading').waitFor({ state: 'detached' });
+    await page.goBack();
+    await link.waitFor();
+    await page.waitForFunction((wanted) => scrollY === wanted, position);
+  });
+
   it('selects a period by dragging, and keeps it in the address', async () => {
     await show(page, '/sets/shop/web');
     await page.getByRole('table', { name: 'Events', exact: true }).waitFor();

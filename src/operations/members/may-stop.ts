@@ -1,6 +1,6 @@
 import type { MemberFacts, SetDataFacts } from '../base/member-facts.ts';
 import { type Reason, reasons } from '../base/reason.ts';
-import { counted, listed } from '../base/text.ts';
+import { counted, listed, plural } from '../base/text.ts';
 import { isDisconnected, whyBroken, whyNotHealthy, whySplit, whyUnique } from './health.ts';
 import { whyDataLost } from './history.ts';
 import { factUnknown, isEmpty, lagsOf, leaderOf, leadersIn, newestTerm, whyDiverged } from './lineage.ts';
@@ -134,25 +134,36 @@ export function whyOtherObjects(
   return why?.reason === 'MemberLagging' && !mayBeLastInSync(member, data, maxLag) ? null : why;
 }
 
-/** Whether one member may stop now, as far as the members' reports go. Null if a fact is missing. */
-export function mayStop(member: MemberFacts, data: SetDataFacts, maxLag = 0): boolean | null {
+/** True if one member may stop now, as far as the members' reports go, and otherwise why not. Null if a fact is missing. */
+export function stopVerdict(member: MemberFacts, data: SetDataFacts, maxLag: number): true | string | null {
   const { name, role, received, term, persistent } = member;
-  if (objectionToStop(member) !== null || member.restartHarm !== undefined) return false;
+  const own = objectionToStop(member) ?? member.restartHarm;
+  if (own !== undefined) return own.message;
   if (data.verdicts === true ? member.mayStop === undefined : role === null) return null;
-  if (whyDataLost(data) || whySplit(data) || neededMembers(data, maxLag).some((each) => each.name === name))
-    return false;
+  const need =
+    neededMembers(data, maxLag).find((each) => each.name === name)?.why ?? whyDataLost(data) ?? whySplit(data);
+  if (need !== null) return need.message;
   if (whyDiverged(member, data) || whyRestartDiscards(member, data) || whyCommitsNeed(name, data, 'restart'))
     return null;
-  if (whyStateIsKept(member) !== null) return member.link?.known ? false : null;
+  const kept = whyStateIsKept(member);
+  if (kept !== null) return member.link?.known ? kept.message : null;
   // Return null if any member failed to report which data it holds (`identity`). That member could be a second leader,
   // or could hold different data.
   if (data.verdicts === true) return data.members.some(({ identity }) => identity?.known === false) ? null : true;
   if (!data.votes && !data.independent && received === null && data.members.length > 1) return null;
-  if (data.absent?.length || data.members.some((other) => whyOtherObjects(member, other, data, maxLag))) return false;
+  if (data.absent?.length) return `${listed(data.absent)} ${plural(data.absent, 'is', 'are')} not running`;
+  const objection = data.members.map((other) => whyOtherObjects(member, other, data, maxLag)).find(Boolean);
+  if (objection) return objection.message;
   // If the leader reports no term, the database has no failover. A restarted leader then leads again, with only the
   // data that it had persisted. So it may stop only if it persists its data.
   const returnsAsLeader = role === 'leader' && term === null && !data.votes;
-  return returnsAsLeader && persistent !== undefined ? persistent : true;
+  if (!returnsAsLeader || persistent === undefined) return true;
+  return persistent === false ? 'it would lead again without the data that it keeps only in memory' : persistent;
+}
+
+export function mayStop(member: MemberFacts, data: SetDataFacts, maxLag = 0): boolean | null {
+  const verdict = stopVerdict(member, data, maxLag);
+  return typeof verdict === 'string' ? false : verdict;
 }
 
 /**

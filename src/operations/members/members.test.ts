@@ -6,7 +6,7 @@ import { NOW, over, pod, set } from '../base/testing/objects.ts';
 import { PROFILES } from '../databases/index.ts';
 import { extract } from './extract.ts';
 import { profilesIn } from './in-cluster.ts';
-import { lagsOf, mayStop, neededMembers } from './may-stop.ts';
+import { lagsOf, mayStop, neededMembers, stopVerdict } from './may-stop.ts';
 import { queryMembers, runAction } from './query.ts';
 import { profileFor } from './select.ts';
 import { memberTable } from './table.ts';
@@ -309,4 +309,10 @@ it('does not say that a leader without persistence or failover may stop', () => 
     return mayStop(members[0]!, { votes: false, unit: 'bytes', members } as SetDataFacts);
   };
   expect([true, false, null].map(answer)).toEqual([true, false, null]);
+});
+
+it('gives a reason if a member may not stop because of another', () => {
+  const members = [member('a', { role: 'leader' }), member('b'), member('c')];
+  expect(stopVerdict(members[1]!, { ...data(members), absent: ['d'] }, 0)).toBe('d is not running');
+  expect(stopVerdict(members[1]!, data([...members, unknown('d')]), 0)).toContain('no answer within 5 s');
 });

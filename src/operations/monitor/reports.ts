@@ -6,7 +6,7 @@ import { conditionOf, containersOf } from '../base/facts/pod-facts.ts';
 import type { SetDataFacts } from '../base/member-facts.ts';
 import type { Pod } from '../base/observed.ts';
 import { shortened } from '../base/text.ts';
-import { mayStop, neededMembers, shownLags } from '../members/may-stop.ts';
+import { shownLags, stopVerdict } from '../members/may-stop.ts';
 import { objectionToHealth, responds } from '../members/verdicts.ts';
 import type { MemberReport } from './types.ts';
 
@@ -31,15 +31,14 @@ function known(fields: object, quote: (text: string) => string): MemberReport {
 }
 
 function ofMembers(data: SetDataFacts, maxLag: number, quote: (text: string) => string): Reports {
-  const needed = neededMembers(data, maxLag);
   const members = data.members.map((member) => {
     const { name, role, shard, term, version, format, voters, silent, at } = member;
     const { received: lagReceived, applied: lagApplied } = shownLags(member, data);
+    const verdict = stopVerdict(member, data, maxLag);
     const verdicts = {
       healthy: member.healthy?.value,
       recovering: member.recovering?.value,
-      mayStop: mayStop(member, data, maxLag),
-      whyNotStop: needed.find((each) => each.name === name)?.why.message,
+      ...(typeof verdict === 'string' ? { mayStop: false, whyNotStop: verdict } : { mayStop: verdict }),
       whyUnhealthy: objectionToHealth(member)?.message,
     };
     const facts = { name, role, shard, term, lagReceived, lagApplied, version, format, voters, silent };

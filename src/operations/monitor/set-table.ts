@@ -1,5 +1,6 @@
 import type { Clock } from '../../base/clock.ts';
 import { objectKey, splitKey } from '../../client/meta.ts';
+import type { SetDataFacts } from '../base/member-facts.ts';
 import type { Observed, Pod, StatefulSet } from '../base/observed.ts';
 import type { Subject } from '../base/subject.ts';
 import { World } from '../base/world.ts';
@@ -25,6 +26,10 @@ interface Entry {
 const isSettled = ({ health, ready, replicas }: SetRow): boolean =>
   ready === replicas && health !== 'blocked' && health !== 'waiting' && health !== 'warned';
 
+/** That the user may not query the members says nothing about them. */
+const isForbidden = ({ members }: SetDataFacts): boolean =>
+  members.length > 0 && members.every(({ silent = '' }) => /cannot \w+ resource "pods\/(exec|proxy)"/.test(silent));
+
 /**
  * Builds the same input that `perdure why` collects, but from the monitor's caches. Volume usage and member reports are
  * included only if they have already been fetched.
@@ -34,9 +39,9 @@ export function observedIn(namespaces: readonly string[], { cache, fill, answers
   const volumeUsage = observed.claims.flatMap(
     ({ metadata }) => fill.of(metadata.namespace ?? '', metadata.name ?? '') ?? [],
   );
-  const reports = observed.statefulSets.flatMap(
-    ({ metadata }) => answers.peek(objectKey(metadata.namespace, metadata.name ?? '')) ?? [],
-  );
+  const reports = observed.statefulSets
+    .flatMap(({ metadata }) => answers.peek(objectKey(metadata.namespace, metadata.name ?? '')) ?? [])
+    .filter((each) => !isForbidden(each));
   const { schedules, cronJobs, journals, profiles } = cache.lists;
   const others = namespaces.flatMap((namespace) =>
     [schedules, cronJobs, journals].flatMap((list) => list.all(namespace)),

@@ -27,6 +27,7 @@ export const whyPath = ({ kind, namespace, name }: Subject): string =>
 
 export function navigate(address: string, { replace = false } = {}): void {
   const { pathname } = location;
+  history.replaceState({ scrollY }, '');
   history[replace ? 'replaceState' : 'pushState'](null, '', address);
   if (location.pathname !== pathname) scrollTo(0, 0);
   dispatchEvent(new PopStateEvent('popstate'));
@@ -49,4 +50,11 @@ export function usePath(): readonly string[] {
     return () => stop.abort();
   }, []);
   return location.pathname.split('/').filter(Boolean);
+}
+
+/** The browser restores a position before the page has its data, when it is still too short for that. */
+export function useRestoredScroll(hasData: boolean): void {
+  useEffect(() => {
+    if (hasData && history.state?.scrollY !== undefined) scrollTo(0, history.state.scrollY);
+  }, [hasData, location.pathname]);
 }

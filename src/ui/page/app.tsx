@@ -2,7 +2,7 @@ import { useEffect, useErrorBoundary } from 'preact/hooks';
 import type { SetName, SetRow } from '../../operations/index.ts';
 import { CellText } from '../../report/parts.tsx';
 import type { Frame } from '../protocol.ts';
-import { currentParameters, href, hrefWith, navigate, setPath, usePath } from './address.ts';
+import { currentParameters, href, hrefWith, navigate, setPath, usePath, useRestoredScroll } from './address.ts';
 import { Ago, Choices, Command, Dim, Empty, HealthBadge, Notice, sentence, timeText } from './parts.tsx';
 import { CLUSTER_TABS, type Route, routeOf, SET_TABS } from './routes.tsx';
 import { savePage } from './save.ts';
@@ -184,6 +184,7 @@ export function App() {
   // When the user goes to another path, drop the previous page's data. When the user changes a filter on the same page,
   // keep showing the old data until the server sends new data.
   const frame = stream.page === location.pathname ? stream.frame : undefined;
+  useRestoredScroll(frame?.data !== undefined);
   const context = stream.frame?.cluster.context;
   useEffect(() => {
     document.title = [route?.title, context, 'Perdure'].filter(Boolean).join(' · ');

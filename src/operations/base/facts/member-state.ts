@@ -8,7 +8,10 @@ import type { KubeObject } from '../../../schema/object.ts';
 export type MemberState = 'absent' | 'pending' | 'starting' | 'not-ready' | 'crashing' | 'ready' | 'leaving' | 'lost';
 
 interface Status {
-  readonly state?: { readonly waiting?: { readonly reason?: string }; readonly terminated?: object };
+  readonly state?: {
+    readonly waiting?: { readonly reason?: string };
+    readonly terminated?: { readonly exitCode?: number };
+  };
 }
 
 /** Whether a container of the pod waits to be restarted after a crash. A pod that has finished does not count. */
@@ -18,11 +21,17 @@ export function isCrashing(pod: KubeObject): boolean {
   return statuses.some(({ state }) => state?.waiting?.reason === 'CrashLoopBackOff' || state?.terminated !== undefined);
 }
 
+/** A container that was asked to stop, as by a shutdown of its node, exits with 0 until it starts again. */
+const hasStoppedCleanly = (pod: KubeObject): boolean =>
+  (pod.status?.containerStatuses ?? []).every(
+    ({ state }: Status) => state?.waiting?.reason !== 'CrashLoopBackOff' && !state?.terminated?.exitCode,
+  );
+
 export function memberState(pod: KubeObject, isNodeLost: boolean): MemberState {
   if (pod.metadata.deletionTimestamp !== undefined) return 'leaving';
   if (!pod.spec?.nodeName) return 'pending';
   if (isNodeLost) return 'lost';
   if (isReady(pod)) return 'ready';
-  if (isCrashing(pod)) return 'crashing';
+  if (isCrashing(pod) && !hasStoppedCleanly(pod)) return 'crashing';
   return pod.status?.phase === 'Running' ? 'not-ready' : 'starting';
 }

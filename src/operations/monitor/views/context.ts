@@ -32,7 +32,18 @@ export class ViewError extends Error {
   }
 }
 
+/** @throws ViewError if the monitor reads only another namespace, and so cannot say what this one has */
+export function checkWatched(namespace: string | undefined, { cache }: ViewContext): void {
+  const watched = cache.status().namespace;
+  if (namespace && watched !== undefined && namespace !== watched)
+    throw new ViewError(
+      'Unreadable',
+      `Namespace ${namespace} is not read, because perdure ui runs with -n ${watched}.`,
+    );
+}
+
 export function stateOfSet({ namespace, name }: SetName, context: ViewContext): SetState {
+  checkWatched(namespace, context);
   const set = context.cache.set(namespace, name);
   if (set === undefined) throw new ViewError('NotFound', `There is no StatefulSet ${name} in namespace ${namespace}.`);
   return setState(set, context, context.clock.now());
@@ -41,6 +52,7 @@ export function stateOfSet({ namespace, name }: SetName, context: ViewContext): 
 /** The StatefulSets in a scope, sorted by namespace and name. */
 export function setsIn({ namespace, name }: Scope, context: ViewContext): readonly StatefulSet[] {
   if (namespace !== undefined && name !== undefined) return [stateOfSet({ namespace, name }, context).facts.set];
+  checkWatched(namespace, context);
   return context.cache.lists.statefulSets
     .all<StatefulSet>(namespace)
     .sort(

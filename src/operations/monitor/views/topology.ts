@@ -6,7 +6,7 @@ import { NOTHING_OBSERVED, type Node, type PersistentVolumeClaim } from '../../b
 import { World } from '../../base/world.ts';
 import { claimInfo, type SetState, setState, volumeOf } from '../set-state.ts';
 import type { Impact, PlacedMember, Topology, TopologyNode, Views } from '../types.ts';
-import { setsIn, type ViewContext } from './context.ts';
+import { setsIn, type ViewContext, ViewError } from './context.ts';
 
 const MAX_SETS = 500;
 const MAX_NODES = 120;
@@ -111,6 +111,10 @@ export function topologyView(query: Views['topology'][0], context: ViewContext):
     nodeless.filter((each) => each.zone === zone).map(({ member }) => member);
   const zones = [...new Set([...nodes.map(({ name }) => zoneOf(name)), ...nodeless.flatMap(({ zone }) => zone ?? [])])];
   const lost = new Set([...byNode.keys()].filter((name) => name === query.node || zoneOf(name) === query.zone));
+  const place = query.node ?? query.zone;
+  const isUnknownPlace = place !== undefined && lost.size === 0 && !zones.includes(place);
+  if (isUnknownPlace && cache.isComplete)
+    throw new ViewError('NotFound', `No ${query.node === undefined ? 'zone' : 'node'} ${place} is known.`);
   const weightOf = ({ onlyCopy, losesMajority }: Impact): number => Number(onlyCopy) * 2 + Number(losesMajority);
   return {
     zones: zones.sort(compareText).map((name) => ({
@@ -122,7 +126,7 @@ export function topologyView(query: Views['topology'][0], context: ViewContext):
     moreNodes: byNode.size - nodes.length,
     moreSets: Math.max(0, sets.length - MAX_SETS),
     impact:
-      (query.node ?? query.zone) === undefined
+      place === undefined
         ? undefined
         : located
             .flatMap(({ state, members }) => impactOn(state, members, lost, context))

@@ -12,7 +12,7 @@ import { LISTS } from '../lists.ts';
 import { diagnosisOf } from '../rows.ts';
 import { observedIn, unseenFor } from '../set-table.ts';
 import type { Explanation } from '../types.ts';
-import { fixesFor, type ViewContext, ViewError } from './context.ts';
+import { checkWatched, fixesFor, type ViewContext, ViewError } from './context.ts';
 
 const LOGS_EVERY_MS = 10_000;
 /** Explaining a node means reading the namespace of each pod on the node. At most this many namespaces are read. */
@@ -45,6 +45,7 @@ const shown = (finding: Finding, context: ViewContext): Finding => ({
 export function whyView(subject: Subject, context: ViewContext): Explanation | undefined {
   const { cache, client, clock } = context;
   if (!cache.isComplete) return undefined;
+  checkWatched(subject.namespace, context);
   const { kind, name } = subject;
   const list = listOf(kind);
   const objects = observedAround(subject, context);
