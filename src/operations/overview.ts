@@ -3,7 +3,7 @@ import { compareText } from '../base/json.ts';
 import { rfc3339 } from '../base/time.ts';
 import type { KubeObject, ResourceId } from '../schema/object.ts';
 import { isStatus } from '../schema/status.ts';
-import { BACKUPS, type BackupSchedule, covers } from './base/backup-schedule.ts';
+import { BACKUPS, schedulesOf } from './base/backup-schedule.ts';
 import { type Context, contextOf, type OperationContext } from './base/context.ts';
 import { policyFor, policySpec } from './base/data-policy.ts';
 import { policyOf } from './base/facts/policy.ts';
@@ -72,11 +72,6 @@ async function readRecords({ client }: Context): Promise<Records | undefined> {
   const [backups, restores] = await Promise.all([list(BACKUPS), list(RESTORES)]);
   return backups && restores && { backups, restores };
 }
-
-const schedulesOf = (set: StatefulSet, { beside = [] }: Observed): readonly BackupSchedule[] =>
-  (beside.filter(({ kind }) => kind === 'BackupSchedule') as BackupSchedule[]).filter(
-    (schedule) => schedule.metadata.namespace === set.metadata.namespace && covers(schedule, set),
-  );
 
 function backupsOf(set: StatefulSet, observed: Observed, records: Records): DatabaseRow['backups'] {
   const { namespace, name = '' } = set.metadata;

@@ -203,3 +203,12 @@ export const UNPROTECTED_ANNOTATION = 'perdure.dev/unprotected';
  */
 export const isReachablePath = (path: string | undefined): path is string =>
   !!path && !path.startsWith('-') && !path.startsWith('restic:/backups');
+
+/** The schedules that back up a StatefulSet, among the objects that were listed beside it. */
+export const schedulesOf = (
+  set: Pick<KubeObject, 'metadata'>,
+  { beside = [] }: { readonly beside?: readonly KubeObject[] },
+): readonly BackupSchedule[] =>
+  (beside.filter(({ kind }) => kind === 'BackupSchedule') as BackupSchedule[]).filter(
+    (each) => each.metadata.namespace === set.metadata.namespace && each.spec !== undefined && covers(each, set),
+  );

@@ -1,5 +1,5 @@
 // The fix for a member that has lost its volume, if no other member can give it the data back.
-import { type BackupSchedule, covers, isReachablePath } from '../base/backup-schedule.ts';
+import { isReachablePath, schedulesOf } from '../base/backup-schedule.ts';
 import { perdure } from '../base/commands.ts';
 import { setFacts } from '../base/facts/set-facts.ts';
 import { type Fix, fix, risk } from '../base/finding.ts';
@@ -11,10 +11,7 @@ export function backupFix(set: StatefulSet, member: string, world: World): reado
   const { namespace = '' } = set.metadata;
   const isAlone = setFacts(set, world).members.length === 1;
   if (!isAlone && threatToPeers(set, [member], world) === undefined) return [];
-  const schedules = (world.observed.beside ?? []).filter(
-    ({ kind, metadata }) => kind === 'BackupSchedule' && metadata.namespace === namespace,
-  ) as readonly BackupSchedule[];
-  const { spec, status } = schedules.find((each) => each.status?.lastBackup && covers(each, set)) ?? {};
+  const { spec, status } = schedulesOf(set, world.observed).find((each) => each.status?.lastBackup) ?? {};
   const { path, holdsUntil } = status?.lastBackup ?? {};
   if (!isReachablePath(path)) return [];
   const key = spec?.encryptionKey ? ['--key-file', 'KEY_FILE'] : [];

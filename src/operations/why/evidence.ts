@@ -14,6 +14,7 @@ import {
   recentRemovals,
   sinceRestart,
 } from '../base/facts/pod-history.ts';
+import { setFacts } from '../base/facts/set-facts.ts';
 import { neverStarted } from '../base/facts/start-failures.ts';
 import { isWorkload, lacksPods, podControllersOf, podsOfSubject } from '../base/facts/workloads.ts';
 import { type Finding, isUnsolved } from '../base/finding.ts';
@@ -209,9 +210,11 @@ function statusEvidence(subject: Subject, { status }: KubeObject, world: World):
  * earlier pod with the same name.
  */
 function eventEvidence(subject: Subject, object: KubeObject | undefined, world: World): readonly Evidence[] {
+  const set = subject.kind === 'StatefulSet' ? world.statefulSet(subject.namespace, subject.name) : undefined;
+  const hasAllPods = set !== undefined && setFacts(set, world).members.every(({ pod }) => pod !== null);
   const all = world
     .events(subject.kind, subject.namespace, subject.name)
-    .filter((event) => isRecentWarning(event, world));
+    .filter((event) => isRecentWarning(event, world) && !(hasAllPods && event.reason === 'FailedCreate'));
   const isCurrent = ({ event }: TimedEvent): boolean =>
     object !== undefined && (event.involvedObject.uid ?? object.metadata.uid) === object.metadata.uid;
   // The list includes events of earlier pods with the same name. If the current pod has warnings of its own, drop those

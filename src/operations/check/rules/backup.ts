@@ -1,6 +1,6 @@
 import { parseTime } from '../../../base/time.ts';
 import type { KubeObject } from '../../../schema/object.ts';
-import { type BackupSchedule, covers, UNPROTECTED_ANNOTATION } from '../../base/backup-schedule.ts';
+import { type BackupSchedule, schedulesOf, UNPROTECTED_ANNOTATION } from '../../base/backup-schedule.ts';
 import type { Caveat } from '../../base/caveat.ts';
 import { kubectl } from '../../base/commands.ts';
 import { commandLine } from '../../base/facts/settings.ts';
@@ -26,11 +26,6 @@ function cronJobsOf({ world, set }: Pick<Target, 'world' | 'set'>, pattern: RegE
     return pattern.test(text) && names.some((each) => each.test(text));
   });
 }
-
-const schedulesOf = ({ world, set }: Pick<Target, 'world' | 'set'>): readonly BackupSchedule[] =>
-  (neighbors({ world, namespace: set.metadata.namespace ?? '' }, 'BackupSchedule') as readonly BackupSchedule[]).filter(
-    (schedule) => schedule.spec !== undefined && covers(schedule, set),
-  );
 
 const podSpecOf = (job: KubeObject): Partial<Target['spec']> => job.spec.jobTemplate?.spec?.template?.spec ?? {};
 const containersOf = (job: KubeObject): readonly Container[] => podSpecOf(job).containers ?? [];
@@ -64,7 +59,7 @@ export const restoredUnprotected = check({
     const hasLostSchedule = uid !== undefined && annotations?.[UNPROTECTED_ANNOTATION] === uid;
     const areSchedulesKnown = beside !== undefined && unseen.backups === undefined;
     if (!hasLostSchedule || !areSchedulesKnown) return null;
-    if (schedulesOf(target).length > 0 || isBackedUpOtherwise(target)) return null;
+    if (schedulesOf(target.set, target.world.observed).length > 0 || isBackedUpOtherwise(target)) return null;
     return {
       says: reason(
         'RestoredUnprotected',
@@ -90,7 +85,7 @@ export const noBackup = check({
     const sets = [set, ...partnersOf(set, world)];
     const hasWorked = ({ status }: BackupSchedule): boolean =>
       world.observed.written || status?.lastBackup !== undefined;
-    if (sets.some((each) => schedulesOf({ set: each, world }).some(hasWorked))) return null;
+    if (sets.some((each) => schedulesOf(each, world.observed).some(hasWorked))) return null;
     if (sets.some((each) => isBackedUpOtherwise({ set: each, world }))) return null;
     return {
       says: reason(
@@ -213,7 +208,7 @@ export const restoreUntested = check({
   },
   find(target) {
     const [job] = cronJobsOf(target, BACKS_UP);
-    const schedules = schedulesOf(target);
+    const schedules = schedulesOf(target.set, target.world.observed);
     if (cronJobsOf(target, RESTORES).length > 0 || schedules.some(({ spec }) => spec.test !== undefined)) return null;
     if (schedules.length > 0) {
       const schedule = schedules[0]!.metadata.name;
@@ -258,7 +253,7 @@ export const backupLate = check({
   },
   find(target) {
     const { world, namespace } = target;
-    for (const schedule of schedulesOf(target)) {
+    for (const schedule of schedulesOf(target.set, target.world.observed)) {
       const says = troubleOfSchedule(schedule, world);
       const { name = '' } = schedule.metadata;
       if (says !== undefined)
