@@ -190,5 +190,5 @@ it('drops the failure to create a pod once every pod exists', async () => {
   const events = [event('StatefulSet', 'web', 'FailedCreate', 'pvc data-web-2 is being deleted')];
   const textOf = (observed: Observed) => JSON.stringify(explain(at('sts/web'), observed, NOW).evidence);
   expect(textOf(changed(healthy(), { events }, ['web-2']))).toContain('FailedCreate');
-  expect(textOf(changed(healthy(), { events, pods: [unready(2)] }))).not.toContain('FailedCreate');
+  expect(textOf(changed(healthy(), { events, pods: [pod(2, unready(120))] }))).not.toContain('FailedCreate');
 });
