@@ -192,17 +192,18 @@ export class Standbys extends Database {
   }
 
   /** Call it once the server has crashed. A snapshot is from before the database was armed. */
-  damage({ volume }, action) {
+  damage({ name, volume }, action) {
     const { data } = volume;
     if (action === 'come-back-empty' || data === null) volume.data = null;
     else {
       const taken = data.rows.splice(-ROLLED_BACK);
-      if (data.isStandby && !data.isDetached) for (const write of taken) this.#takenFromStandbys.add(write);
+      const isStandby = name !== 'db-0' && data.isStandby;
+      if (isStandby && !data.isDetached) for (const write of taken) this.#takenFromStandbys.add(write);
       // The settings are on the same volume, and a standby gets no log after it has been detached.
       data.isDetached = false;
       if (action === 'restore-snapshot')
         Object.assign(data, { waitsFor: [], term: 0, name: null, settings: null, wasArmed: false });
-      if (!data.isStandby) this.#beginHistory(data, true);
+      if (!isStandby) this.#beginHistory(data, true);
     }
     this.oracle.excuse();
   }
@@ -344,6 +345,11 @@ export class Standbys extends Database {
 
   promote(server) {
     const { data, name } = server;
+    // A step that arrives after its successor was abandoned promotes a server that stays silent.
+    if (!this.#isClaimed(server) && name !== 'db-0') {
+      Object.assign(data, { isStandby: false, isDetached: false, isAbandoned: true, waitsFor: [NO_STANDBY] });
+      return;
+    }
     if (data.isForced) this.#forceOut(data);
     const history = this.historyOf(data);
     const isOwed = (write) => !this.#takenFromStandbys.has(write) || data.rows.includes(write);

@@ -30,8 +30,9 @@ class Failovers extends Sequence {
     oracle.wrote = (command, ...rest) => command === 'operator' || wrote(command, ...rest);
     scene.containers.afterStep = (text) => {
       scene.trace?.(`  ${text}`);
-      if (text.startsWith('detach') && scene.condition?.status === 'True')
-        oracle.fail('false-yes', 'CanFailOver holds while a standby is detached');
+      const isRecorded = scene.policy?.status?.failover?.standbys.some(({ name }) => text.includes(`"${name}"`));
+      if (text.startsWith('detach') && isRecorded && scene.condition?.status === 'True')
+        oracle.fail('false-yes', 'CanFailOver holds while one of its standbys is detached');
       scene.onEffect();
     };
     await scene.install();
@@ -178,6 +179,15 @@ class Failovers extends Sequence {
     return history?.isStray && mayHaveServed && data.waitsFor.includes(NO_STANDBY);
   }
 
+  /** Whether a failover waits for a successor whose volume was deleted, and which may have had the last commits. */
+  #hasLostSuccessor() {
+    const { record = '{}' } = this.database.object('core/configmaps', this.#lock())?.data ?? {};
+    const { phase, swap } = JSON.parse(record).replacement ?? {};
+    const [{ volume } = {}] = swap?.incoming.bindings ?? [];
+    const volumes = [...this.scene.world.history.all('core/persistentvolumes').values()];
+    return phase === 'prepared' && !volumes.some(({ metadata }) => metadata.name === volume?.name);
+  }
+
   /** While a standby that was armed is in reach, one command has to bring the database back. */
   async #force() {
     const { scene, database, oracle } = this;
@@ -226,7 +236,7 @@ class Failovers extends Sequence {
     const { scene, database, oracle, steps } = this;
     await this.#untilFaultsEnd();
     if (this.isDamaged) await scene.until(() => this.#needsChoice() || this.#whyUnsettled() === null, OUTAGE_MS);
-    if (this.#needsChoice()) await scene.pass(5000).then(() => this.#force());
+    if (this.#needsChoice() || this.#hasLostSuccessor()) await scene.pass(5000).then(() => this.#force());
     // The operator has to finish a promotion alone. Any other command waits for its user.
     if (this.unfinished.some(({ step }) => step.command !== 'switchover')) await this.recover();
     const isSettled = oracle.violation || (await scene.until(() => this.#whyUnsettled() === null, RECOVERY_MS));

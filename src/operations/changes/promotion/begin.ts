@@ -100,7 +100,12 @@ async function detachAll(run: Run, order: Order, promotion: Promotion): Promise<
     ),
   );
   const failure = results.find((each) => each instanceof Error);
-  if (failure !== undefined && !isForced) throw failure;
+  if (failure !== undefined && !isForced) {
+    const absent = memberNamed(database, promotion.standbys[results.indexOf(failure)]!.member);
+    // The undo starts the leader again, and a network volume would let it land on that standby's node.
+    if (order.isPlanned && absent) await avoidNodeOf(run.context, database, { ...absent, name: promotion.leader });
+    throw failure;
+  }
   return results.flatMap((each) => (each instanceof Error ? [] : each));
 }
 

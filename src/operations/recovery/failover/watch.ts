@@ -201,7 +201,7 @@ export class DatabaseWatch {
     await this.#report(context, policy, verdict, true);
     if (verdict.holds && (await this.#promotions.serveDrain({ ...reach, database: { ...database, policy } }, survey)))
       return this.#forgetting(SOON_MS);
-    const isAvoiding = record.formerAddress !== undefined && (await isStillAvoiding(context, database, record.leader));
+    const isAvoiding = await isStillAvoiding(context, database, record.leader);
     // Until the pod is Ready, its kubelet may not have reported the container that has just been checked.
     const isSettled = verdict.holds === true && survey.leader.pod?.isReady && !isAvoiding && error === undefined;
     const until = clock.monotonic() + (isSettled ? SURVEY_MS.armed : SURVEY_MS.unarmed);
