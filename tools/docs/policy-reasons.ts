@@ -90,7 +90,7 @@ export const policyReasonsPage = (): string =>
     listOf([clients], { setting: 'max_connections' }),
     '## Failover',
     'These hold nothing either. The first two appear only in `perdure why` and in the plan of a change.',
-    listOf([noFailover], { setting: 'replica-priority', name: 'sentinel', responding: 1 }),
+    listOf([noFailover], { setting: 'replica-priority', name: 'sentinel', responding: 1, needed: 2, gone: 2 }),
     '## Progress',
     listOf([progress]),
     '## Rollout metrics',

@@ -22,3 +22,8 @@ export const noFailover = reasons({
 });
 
 export const isNoFailover = ({ reason }: { readonly reason: string }): boolean => Object.hasOwn(noFailover, reason);
+
+export const FORGET_PEERS = "if those peers are gone for good, run SENTINEL RESET '*' on each Sentinel, 30 s apart";
+
+/** A reset also forgets the replicas, and only a master that is up can name them again. */
+export const FORCE_FAILOVER: string = `run SENTINEL FAILOVER with the master's name, which needs no votes. Once a master is up, and ${FORGET_PEERS}`;

@@ -12,7 +12,7 @@ import type { StatefulSet } from '../../base/observed.ts';
 import { type Reason, reason } from '../../base/reason.ts';
 import { listed } from '../../base/text.ts';
 import type { World } from '../../base/world.ts';
-import { isNoFailover, noFailover } from '../../databases/failover-reasons.ts';
+import { FORCE_FAILOVER, FORGET_PEERS, isNoFailover, noFailover } from '../../databases/failover-reasons.ts';
 import type { DataProblem } from '../../members/assess.ts';
 import { managerOf, whyManagerFails } from '../../members/failover-manager.ts';
 import { clients } from '../../members/reasons.ts';
@@ -169,11 +169,8 @@ function forgetPeersFix({ why, member = '', severity }: DataProblem, set: Statef
   const container = containerFor(set, undefined, world.pod(namespace, member)?.spec.containers);
   if (!why.params.gone || container === undefined) return [];
   const shell = kubectl(namespace, 'exec', '-it', member, '-c', container.name, '--', 'sh');
-  const reset = "if those peers are gone for good, run SENTINEL RESET '*' on each Sentinel, 30 s apart";
-  if (severity !== 'blocking') return [fix(reset, shell)];
-  // A reset also forgets the replicas, and only the master can name them again.
-  const force = `run SENTINEL FAILOVER with the master's name, which needs no votes. Once a master is up, and ${reset}`;
-  return [fix(force, shell, risk('the promoted replica may lack the last writes'))];
+  if (severity !== 'blocking') return [fix(FORGET_PEERS, shell)];
+  return [fix(FORCE_FAILOVER, shell, risk('the promoted replica may lack the last writes'))];
 }
 
 const failoverImpossible = cause({
