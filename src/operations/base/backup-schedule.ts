@@ -198,7 +198,7 @@ export function covers(schedule: BackupSchedule, { metadata }: Pick<KubeObject, 
 export const UNPROTECTED_ANNOTATION = 'perdure.dev/unprotected';
 
 /**
- * Whether a backup's path can go into a suggested command. Whoever may write the object chooses the path, so it must not
+ * Whether a backup's path can go into a suggested command. Any user who can write the object can set the path, so it must not
  * look like an option. Only a Job can reach a restic repository on a claim.
  */
 export const isReachablePath = (path: string | undefined): path is string =>
