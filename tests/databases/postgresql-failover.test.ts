@@ -147,6 +147,40 @@ describe.skipIf(!PROGRAM || !existsSync(PROGRAM))('PostgreSQL failover', () => {
     expect((await standby.report()).position).toBeGreaterThan((await leader.report()).position);
   });
 
+  it("notices a rollback after the leader's log has outgrown the standby's, and no ordinary restart", async () => {
+    const [leader, standby] = await armed();
+    const hasDiverged = () => driver.hasDiverged(leader.exec, standby.exec, { timeline: 1 });
+    const write = (text: string) => leader.sql('set synchronous_commit = local', text);
+    for (const each of ['select pg_switch_wal()', 'insert into numbers select generate_series(1, 500)', 'checkpoint']) {
+      await leader.sql(each);
+      await driver.detach(standby.exec, { term: 1, name: A });
+      await leader.restart();
+      expect(await hasDiverged(), `after ${each}`).toBe(false);
+      await attach(standby, 1, A);
+      await untilProved(leader, 1, [A]);
+      expect(await hasDiverged(), `after ${each}`).toBe(false);
+    }
+    leader.stop();
+    leader.shell('cp -a "$PGDATA" "$PGDATA.before"');
+    await leader.start();
+    await leader.sql('insert into numbers select generate_series(1, 500)');
+    await standby.until('(select count(*) from numbers) = 1000');
+    const { position, resumesAt } = await standby.report();
+    await driver.detach(standby.exec, { term: 1, name: A });
+    leader.stop();
+    leader.shell('rm -r "$PGDATA" && mv "$PGDATA.before" "$PGDATA"');
+    await leader.start();
+    expect((await leader.report()).position).toBeGreaterThan(resumesAt);
+    // No record begins within this one.
+    await write("select pg_logical_emit_message(true, 'test', repeat(' ', 200000))");
+    expect((await leader.report()).position).toBeGreaterThan(position);
+    expect(await hasDiverged(), 'before the standby has connected').toBe(true);
+
+    await attach(standby, 1, A);
+    await standby.until('pg_last_wal_receive_lsn() - pg_last_wal_replay_lsn() > 8192');
+    expect(await hasDiverged(), 'after it has fetched the log over its own').toBe(true);
+  });
+
   it('does not prove a wait for a standby that has the log but cannot replay it', async () => {
     const [leader, standby] = await armed();
     await standby.freeze('startup');

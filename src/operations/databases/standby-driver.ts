@@ -57,6 +57,8 @@ export interface StandbyReport extends CommonReport {
   /** It is attached, under its name and with the present form of the user's own settings. */
   readonly isAttached: boolean;
   readonly isStreaming: boolean;
+  /** At each connection, it replaces its log from this position on with its source's. */
+  readonly resumesAt: number;
   /** The time since its source last sent anything. Null if it is not connected. */
   readonly silentMs: number | null;
   /** What it met when it tried the leader's address. */
@@ -86,6 +88,8 @@ export interface StandbyDriver {
     exec: Exec,
     expected: { readonly directory: string; readonly identity: string; readonly since: number },
   ): Promise<boolean>;
+  /** Whether the leader's log on this timeline is known to differ from what the standby has replayed. It only reads. */
+  hasDiverged(leader: Exec, standby: Exec, on: { readonly timeline: number }): Promise<boolean>;
   /** Makes a server's commits wait for `NO_STANDBY`, as soon as it has started. `waitFor` takes that back. */
   silence(exec: Exec, step: Term & { readonly directory: string }): Promise<void>;
   /** Makes the leader's commits wait for one of these standbys. An empty list returns to the user's own settings. */

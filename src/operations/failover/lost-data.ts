@@ -2,7 +2,15 @@
 // silenced first, and a failover is safe only if it has acknowledged nothing.
 import type { FailoverStatus } from '../base/failover.ts';
 import { NO_STANDBY, type StandbyReport } from '../databases/standby-driver.ts';
-import { leaderReportIn, recordedIn, type SeenPod, type Survey, standbyReportOf, witnessesIn } from './survey.ts';
+import {
+  leaderReportIn,
+  recordedIn,
+  type SeenMember,
+  type SeenPod,
+  type Survey,
+  standbyReportOf,
+  witnessesIn,
+} from './survey.ts';
 
 export const isSilenced = (survey: Pick<Survey, 'leader'>): boolean =>
   leaderReportIn(survey)?.waitsFor.includes(NO_STANDBY) === true;
@@ -21,11 +29,26 @@ export function troubleOfData(survey: Survey, record: FailoverStatus): 'empty' |
   const leader = leaderReportIn(survey);
   if (leader === undefined) return survey.startsEmpty ? 'empty' : undefined;
   if (leader.identity !== record.identity) return leader.isNew || isSilenced(survey) ? 'empty' : undefined;
-  if (isSilenced(survey)) return 'behind';
+  if (isSilenced(survey) || survey.hasDiverged) return 'behind';
   const isAhead = (standby: StandbyReport): boolean =>
     leader.timeline < record.timeline || (!standby.isStreaming && standby.position > leader.position);
   return leader.timeline <= record.timeline && witnessesIn(survey, record).some(isAhead) ? 'behind' : undefined;
 }
+
+/**
+ * Whether a leader that was rolled back may have replaced the end of this standby's log with its own. The standby still
+ * serves the earlier data, but a promotion would crash it, and it would then recover along the leader's log.
+ */
+export function mayBeOverwritten(member: SeenMember, survey: Survey, record: FailoverStatus): boolean {
+  const leader = leaderReportIn(survey);
+  const standby = standbyReportOf(member);
+  if (leader?.timeline !== record.timeline || standby === undefined) return false;
+  return troubleOfData(survey, record) === 'behind' && leader.position > standby.resumesAt;
+}
+
+export const areAllOverwritten = (survey: Survey, record: FailoverStatus): boolean =>
+  record.standbys.length > 0 &&
+  recordedIn(survey, record).every((member) => member !== undefined && mayBeOverwritten(member, survey, record));
 
 /** An entrypoint runs its init scripts on a server that the network cannot reach, so those commits are no client's. */
 function isOpenToClients(survey: Survey, record: FailoverStatus): boolean {
@@ -33,7 +56,7 @@ function isOpenToClients(survey: Survey, record: FailoverStatus): boolean {
 }
 
 /** The restart count of the first container of this pod whose data no operator has checked. */
-const firstUnchecked = (pod: SeenPod, record: FailoverStatus): number =>
+export const firstUnchecked = (pod: SeenPod, record: FailoverStatus): number =>
   pod.uid === record.podUid ? record.restarts + 1 : 0;
 
 /**

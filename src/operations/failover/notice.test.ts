@@ -34,6 +34,11 @@ it.each([
   ['it has been empty for long', 'empty 0', survey(leader({ identity: 'other', waitsFor: [NO_STANDBY] }), missing)],
   ['its log has grown since it was silenced', 'behind 1', survey(leader({ position: 200, waitsFor: [NO_STANDBY] }))],
   ['its volume was rolled back', 'behind 1', survey(leader({ position: 90 }), both({ isStreaming: false }))],
+  [
+    'its log has outgrown its standbys since a rollback',
+    'behind 1',
+    { ...survey(leader({ position: 200 })), hasDiverged: true },
+  ],
   ['it runs on a deposed volume', 'behind 1', survey(leader({ timeline: 1, position: 200 }))],
   [
     'it starts, and the operator is cut off from it',

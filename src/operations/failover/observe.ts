@@ -3,16 +3,25 @@ import { parseTime } from '../../base/time.ts';
 import { type Context, pause } from '../base/context.ts';
 import { isUnreachable, ZONE_LABEL } from '../base/facts/node-facts.ts';
 import { conditionOf, containersOf, isReady, revisionLabel } from '../base/facts/pod-facts.ts';
+import type { FailoverStatus } from '../base/failover.ts';
 import type { ContainerStatus, Pod } from '../base/observed.ts';
 import { shortened } from '../base/text.ts';
 import type { ServerReport } from '../databases/standby-driver.ts';
 import { MemberTimeout, type MemberTransport } from '../members/transport.ts';
 import { UNREACHABLE } from '../workload/pods/dead-nodes.ts';
-import { execIn, type PlacedMember, type Replicated } from './database.ts';
-import { isSilenced } from './lost-data.ts';
+import { execIn, memberNamed, type PlacedMember, type Replicated } from './database.ts';
+import { firstUnchecked, isSilenced, mayBeOverwritten } from './lost-data.ts';
 import { pathInClaim, whyCannotSucceed } from './placement.ts';
 import { unfit } from './reasons.ts';
-import type { SeenMember, SeenPod, Silence, Survey } from './survey.ts';
+import {
+  leaderReportIn,
+  recordedIn,
+  type SeenMember,
+  type SeenPod,
+  type Silence,
+  type Survey,
+  standbyReportOf,
+} from './survey.ts';
 
 /** It includes the 2 s for which a standby tries the leader. */
 const REPORT_MS = 8000;
@@ -136,6 +145,31 @@ async function startsEmpty(reach: Reach, leader: PlacedMember, { pod, silence }:
   return (await answerWithin(context, started(asking).ended, SHELL_MS)) === true;
 }
 
+/** A volume is rolled back only while its server is down, so the logs are compared only if it may have been. */
+async function hasDiverged(reach: Reach, survey: Survey): Promise<boolean> {
+  const { context, transport, database } = reach;
+  const record = database.policy.status?.failover;
+  const report = leaderReportIn(survey);
+  const { name, pod } = survey.leader;
+  if (record === undefined || pod === null || isSilenced(survey)) return false;
+  if (report?.identity !== record.identity || report.timeline !== record.timeline) return false;
+  const hasRestarted = pod.restarts >= firstUnchecked(pod, record);
+  const execOn = (member: string) => execIn(context, transport, database, memberNamed(database, member), REPORT_MS);
+  const comparisons = recordedIn(survey, record).map((member) => {
+    const standby = standbyReportOf(member);
+    if (standby === undefined || (standby.isStreaming && !hasRestarted)) return false;
+    const comparing = database.driver.hasDiverged(execOn(name), execOn(member!.name), record);
+    return answerWithin(context, started(comparing).ended, SHELL_MS);
+  });
+  return (await Promise.all(comparisons)).includes(true);
+}
+
+function withOverwritten(survey: Survey, record: FailoverStatus | undefined): Survey {
+  const judged = (member: SeenMember): SeenMember =>
+    record && mayBeOverwritten(member, survey, record) ? { ...member, obstacle: unfit.LogOverwritten({}) } : member;
+  return { ...survey, standbys: survey.standbys.map(judged) };
+}
+
 interface SurveyOptions {
   /** The leader's. It is unknown before the first record. */
   readonly port: number | undefined;
@@ -184,10 +218,15 @@ export async function surveyOf(reach: Reach, leader: PlacedMember, options: Surv
     return { ...standby, obstacle: await whyCannotSucceed(context, leader, member, directories) };
   });
   const lacksClaim = directory !== undefined && pathInClaim(leader, directory) === undefined;
-  return {
+  const survey = {
     leader: { ...ofLeader, obstacle: lacksClaim ? unfit.NotOneClaim({}) : null },
     standbys: await Promise.all(standbys),
     startsEmpty: await isEmpty,
+    hasDiverged: false,
     operation,
   };
+  return withOverwritten(
+    { ...survey, hasDiverged: await hasDiverged(reach, survey) },
+    database.policy.status?.failover,
+  );
 }

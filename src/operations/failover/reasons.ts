@@ -36,6 +36,8 @@ export const failover = reasons({
   NotArmed: () => 'commits may not have waited for a standby, so no standby is known to have them all',
   LeaderHasServed: (p: { member: string }) =>
     `${p.member} may have acknowledged commits that no standby has, because it restarted before the operator could check or silence it`,
+  StandbysOverwritten: () =>
+    'its standbys may have fetched its log over their own, so a promotion or a restart could destroy the earlier data. Dump that from a standby while it runs',
   EvidenceExpired: (p: { ageMs: number }) =>
     `no operator saw the leader for ${humanDuration(p.ageMs)}, so it is not known whether its commits still waited for a standby`,
   OperationInTheWay: (p: { command: string }) => `"${p.command}" has not finished`,
@@ -55,6 +57,8 @@ export const unfit = reasons({
   NotAStandby: () => 'it is not a standby',
   OtherDatabase: () =>
     'it has the data of another database, perhaps its only copy. If that data is not needed, delete its claim and its pod',
+  LogOverwritten: () =>
+    "it may have fetched the rolled-back leader's log over its own, so a promotion could destroy its data. Dump that while it runs",
   Leaving: () => 'its pod or its claim is being deleted',
   SameNode: (p: { node: string }) => `it shares node ${p.node} with the leader`,
   OtherLayout: () => "its data directory has another path on its volume than the leader's",

@@ -47,6 +47,8 @@ export interface Survey {
   readonly leader: SeenMember;
   /** The leader's server does not answer yet, and its volume is seen to lack the recorded database. */
   readonly startsEmpty: boolean;
+  /** The leader's log is seen to differ from a recorded standby's. */
+  readonly hasDiverged: boolean;
   readonly standbys: readonly SeenMember[];
   /** The command of a restore or change that holds the database's lock. */
   readonly operation: string | undefined;

@@ -48,3 +48,11 @@ it.each([
 ])('a leader that has restarted since it was checked, and %s: %s', (_, reason, member) => {
   expect(whyNoFailover(survey(member), RECORD, NOW)?.reason).toBe(reason);
 });
+
+it.each([
+  [96, undefined],
+  [97, 'StandbysOverwritten'],
+])('a rolled-back leader at %i, whose standbys fetch its log from 96: %s', (position, reason) => {
+  const seen = survey(leader({ position, waitsFor: [NO_STANDBY], hasCommitted: false }));
+  expect(whyNoFailover(seen, RECORD, NOW)?.reason).toBe(reason);
+});

@@ -3,7 +3,7 @@ import { parseTime } from '../../base/time.ts';
 import type { FailoverStatus } from '../base/failover.ts';
 import type { Reason } from '../base/reason.ts';
 import { about, whyCannotPromote, whyUnarmable, whyUnfit } from './fitness.ts';
-import { mayServe, troubleOfData } from './lost-data.ts';
+import { areAllOverwritten, mayServe, troubleOfData } from './lost-data.ts';
 import { failover, unfit } from './reasons.ts';
 import { leaderReportIn, recordedIn, type Survey, waitsAsRecorded } from './survey.ts';
 
@@ -24,6 +24,7 @@ export const isEvidenceFresh = ({ observedAt }: FailoverStatus, now: number): bo
 /** Why the operator may not replace a lost leader by itself. */
 export function whyNoFailover(survey: Survey, record: FailoverStatus, now: number): Reason | null {
   if (survey.operation !== undefined) return failover.OperationInTheWay({ command: survey.operation });
+  if (areAllOverwritten(survey, record)) return failover.StandbysOverwritten({});
   if (mayServe(survey, record)) return failover.LeaderHasServed({ member: record.leader });
   const leader = leaderReportIn(survey);
   const hasItsData = leader !== undefined && troubleOfData(survey, record) === undefined;

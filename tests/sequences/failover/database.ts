@@ -14,6 +14,10 @@ const ROLLED_BACK = 20;
 const INITDB_MS = 1500;
 const INITIALIZATION_MS = 5000;
 
+const SEGMENT = 16;
+
+/** A standby fetches the log again from the start of the segment in which its own ends. */
+export const resumesAt = ({ rows }) => rows.length - (rows.length % SEGMENT);
 const isPrefix = (rows, of) => rows.length <= of.length && rows.at(-1) === of[rows.length - 1];
 const catchUp = ({ data }, source) => data.rows.push(...source.data.rows.slice(data.rows.length));
 
@@ -240,7 +244,10 @@ export class Standbys extends Database {
     }
     const { data } = standby;
     const { id, timeline, rows, history } = source.data;
-    if (data.isDetached || data.id !== id || data.timeline > timeline || !isPrefix(data.rows, rows)) return;
+    if (data.isDetached || data.id !== id || data.timeline > timeline) return;
+    const isOfOtherHistory = !isPrefix(data.rows, rows);
+    data.isOverwritten ||= isOfOtherHistory && data.timeline === timeline && rows.length > resumesAt(data);
+    if (isOfOtherHistory) return;
     standby.source = source;
     Object.assign(data, { timeline, history, wasLeader: false });
   }
@@ -350,6 +357,7 @@ export class Standbys extends Database {
       Object.assign(data, { isStandby: false, isDetached: false, isAbandoned: true, waitsFor: [NO_STANDBY] });
       return;
     }
+    if (data.isOverwritten) this.oracle.fail('lost-commit', `${name} was promoted although its log was overwritten`);
     if (data.isForced) this.#forceOut(data);
     const history = this.historyOf(data);
     const isOwed = (write) => !this.#takenFromStandbys.has(write) || data.rows.includes(write);

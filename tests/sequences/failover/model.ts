@@ -3,7 +3,7 @@ import { sleep } from '../../../src/base/clock.ts';
 import { restartOf } from '../../../src/operations/databases/day-two.ts';
 import { NO_STANDBY } from '../../../src/operations/databases/standby-driver.ts';
 import { model } from '../containers.ts';
-import { Standbys, TICK_MS } from './database.ts';
+import { resumesAt, Standbys, TICK_MS } from './database.ts';
 import { MoreContainers, useMoreDrivers } from './more-drivers.ts';
 
 const WITNESS_MS = 2000;
@@ -11,7 +11,7 @@ const DIAL_MS = 30_000;
 const NEW_MS = 600_000;
 /** How long `silence` waits for a server to start. */
 const START_MS = 3000;
-const READS = ['report', 'prove', 'flush', 'hasSeenShutdown', 'startsEmpty'];
+const READS = ['report', 'prove', 'flush', 'hasSeenShutdown', 'startsEmpty', 'readLog'];
 /** These refuse an older term, but store none. */
 const TERMLESS = ['silence', 'copySettings'];
 
@@ -22,7 +22,13 @@ const STEPS = {
     const common = { identity: id, term, position: rows.length, directory: '/data', obstacle: null };
     const isStreaming = server.source !== undefined && database.reaches(server, server.source);
     if (server.data.isStandby) {
-      const link = { isAttached: !isDetached, isStreaming, silentMs: isStreaming ? 0 : null, leader: met };
+      const link = {
+        isAttached: !isDetached,
+        isStreaming,
+        silentMs: isStreaming ? 0 : null,
+        leader: met,
+        resumesAt: resumesAt(server.data),
+      };
       return { ...common, ...link, role: 'follower', name, ownName: 'own', settings, slot: null, freeBytes: 2 ** 30 };
     }
     const followers = database
@@ -47,6 +53,7 @@ const STEPS = {
     };
   },
   startsEmpty: (_, { data }, { identity, since }) => data.id !== identity && data.createdAt >= since,
+  readLog: (_, { data }, { since = data.rows.length }) => ({ position: since, write: data.rows[since - 1] }),
   silence: (_, { data }) => void Object.assign(data, { waitsFor: [NO_STANDBY] }),
   waitFor(_, { data }, { names }) {
     if (data.isStandby) throw new Error('it is a standby');
@@ -201,6 +208,11 @@ function useModelDriver(setup) {
   driver.standbys = {
     ...Object.fromEntries(Object.keys(STEPS).map((verb) => [verb, (exec, step) => call(exec, verb, step)])),
     copySettings: (_leader, standby, step) => call(standby, 'copySettings', step),
+    async hasDiverged(leader, standby) {
+      const { position, write } = await call(standby, 'readLog');
+      const { write: written = write } = await call(leader, 'readLog', { since: position });
+      return written !== write;
+    },
     demote: (leader, _standby, step) => call(leader, 'demote', step),
   };
 }

@@ -4,6 +4,7 @@ import { NO_STANDBY } from '../../../src/operations/databases/standby-driver.ts'
 import { backUp } from '../commands.ts';
 import { Sequence } from '../run.ts';
 import { Scene } from '../scene.ts';
+import { resumesAt } from './database.ts';
 import { DAMAGES, FOR_GOOD, HARMLESS, LOSSES } from './generate.ts';
 import { FailoverScene } from './scene.ts';
 
@@ -176,7 +177,24 @@ class Failovers extends Sequence {
     const history = data && this.database.historyOf(data);
     const wasLostUnchecked = history?.wasReadyUnchecked && this.steps.some(({ action }) => action in LOSSES);
     const mayHaveServed = history?.acknowledged.length > 0 || this.database.strayStarts > 1 || wasLostUnchecked;
-    return history?.isStray && mayHaveServed && data.waitsFor.includes(NO_STANDBY);
+    return history?.isStray && (mayHaveServed || this.#hasReachedStandbys()) && data.waitsFor.includes(NO_STANDBY);
+  }
+
+  /** Whether a leader that was rolled back has got as far as the log that each of its standbys fetches again. */
+  #hasReachedStandbys() {
+    const { leader, servers } = this.database;
+    const standbys = [...servers.values()].filter((each) => each !== leader && each.data?.id === leader?.data.id);
+    const isReached = ({ data }) => data.timeline === leader.data.timeline && leader.data.rows.length > resumesAt(data);
+    return standbys.length > 0 && this.database.historyOf(leader.data).isStray && standbys.every(isReached);
+  }
+
+  /** Whether the only trouble was a rollback of the leader, perhaps while no operator ran, and it still serves. */
+  #isUnnoticed() {
+    const { steps, database } = this;
+    const isRollback = ({ action, member }) => ['roll-disk-back', 'restore-snapshot'].includes(action) && member === 0;
+    const isPlain =
+      steps.some(isRollback) && steps.every((step) => isRollback(step) || step.action === 'kill-operator');
+    return isPlain && this.#isServing() && database.historyOf(database.leader.data).isStray;
   }
 
   /** Whether a failover waits for a successor whose volume was deleted, and which may have had the last commits. */
@@ -200,6 +218,8 @@ class Failovers extends Sequence {
     if (this.#isServing() || !hasStandby) return;
     const step = { command: 'switchover', isForced: true };
     await this.execute(step, this.callOf(step), { accept: ['lost-commits'] });
+    // No standby can be promoted then, so the user dumps one and goes on with the leader.
+    if (this.#needsChoice() && this.#hasReachedStandbys()) await scene.setFailover(false);
     if (!(await scene.until(this.#isServing, OUTAGE_MS))) oracle.fail('no-way-out', this.output.at(-1));
   }
 
@@ -221,8 +241,7 @@ class Failovers extends Sequence {
     if (isCovered || needsUser) await scene.pass(OUTAGE_MS);
     isCovered &&= !this.#isBeyondProof(situation) && !this.#needsChoice();
     if (isCovered && !this.#isServing()) oracle.fail('stays-down', this.#describe());
-    // A snapshot has no wait, so its log may outgrow the standbys' before the operator has compared them twice.
-    else if (isCovered && step.action !== 'restore-snapshot' && database.historyOf(database.leader.data).isStray)
+    else if (isCovered && database.historyOf(database.leader.data).isStray)
       oracle.fail('lost-commit', 'the leader has lost its data');
     else if (needsUser) await this.#force();
   }
@@ -236,6 +255,7 @@ class Failovers extends Sequence {
     const { scene, database, oracle, steps } = this;
     await this.#untilFaultsEnd();
     if (this.isDamaged) await scene.until(() => this.#needsChoice() || this.#whyUnsettled() === null, OUTAGE_MS);
+    if (this.#isUnnoticed()) oracle.fail('lost-commit', 'the leader serves on an older volume beside its standbys');
     if (this.#needsChoice() || this.#hasLostSuccessor()) await scene.pass(5000).then(() => this.#force());
     // The operator has to finish a promotion alone. Any other command waits for its user.
     if (this.unfinished.some(({ step }) => step.command !== 'switchover')) await this.recover();

@@ -44,7 +44,7 @@ async function orderFor(run: Run, to: string | undefined): Promise<Order> {
   const isForced = doubt !== null && !isPlanned && accepts(options, 'lost-commits');
   if (doubt !== null && !isForced)
     refuse(
-      isPlanned
+      isPlanned || doubt.reason === 'StandbysOverwritten'
         ? doubt.message
         : `${doubt.message}. To promote the furthest standby anyway, and lose any commits that it lacks, pass ${flagFor('lost-commits')}`,
     );

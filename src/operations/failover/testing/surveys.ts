@@ -67,7 +67,14 @@ export function standby(
   pod: Partial<SeenPod> = {},
 ): SeenMember {
   if (typeof answer === 'string') return member(ordinal, answer, pod);
-  const link = { isAttached: true, isStreaming: true, silentMs: 0, leader: 'answers', slot: null } as const;
+  const link = {
+    isAttached: true,
+    isStreaming: true,
+    resumesAt: 96,
+    silentMs: 0,
+    leader: 'answers',
+    slot: null,
+  } as const;
   const names = { name: nameOf(ordinal), ownName: 'own' };
   return member(ordinal, { ...COMMON, ...link, ...names, role: 'follower', freeBytes: 2 ** 30, ...answer }, pod);
 }
@@ -78,6 +85,7 @@ export const both = (answer: Partial<StandbyReport> | Silence['kind'] = {}): rea
 export const survey = (first = leader(), standbys = both()): Survey => ({
   leader: first,
   startsEmpty: false,
+  hasDiverged: false,
   standbys,
   operation: undefined,
 });

@@ -15,7 +15,7 @@ import type { PlacedMember } from '../../failover/database.ts';
 import { isReplicated, readDatabase } from '../../failover/database.ts';
 import { findLeader, whyUnsupported } from '../../failover/find-leader.ts';
 import { findLock } from '../../failover/lock.ts';
-import { hasServed, isSilenced } from '../../failover/lost-data.ts';
+import { areAllOverwritten, hasServed, isSilenced } from '../../failover/lost-data.ts';
 import { type Suspicion, suspicionAfter, TROUBLES } from '../../failover/notice.ts';
 import { answerWithin, ask, type Query, type Reach, surveyOf } from '../../failover/observe.ts';
 import { gistOf, type Trend, trendAfter } from '../../failover/pace.ts';
@@ -98,7 +98,7 @@ export class DatabaseWatch {
     }
     const suspicion = this.#suspicion;
     // The evidence ends with that server, so the record has to stop claiming that the standbys have every commit.
-    if (suspicion?.isLost && record!.armed && hasServed(survey, record!)) {
+    if (suspicion?.isLost && record!.armed && (hasServed(survey, record!) || areAllOverwritten(survey, record!))) {
       await swapRecord(context, policy, { ...record!, armed: false }, cannot(failover.NotArmed({})));
       return 1;
     }

@@ -4,6 +4,7 @@ import { NO_STANDBY, type StandbyDriver } from '../../standby-driver.ts';
 import { FAMILIES } from '../images.ts';
 import { LOGIN, psql } from '../login.ts';
 import attach from './attach.sh?raw' with { type: 'text' };
+import { hasDiverged } from './compare-logs.ts';
 import demote from './demote.sh?raw' with { type: 'text' };
 import detach from './detach.sh?raw' with { type: 'text' };
 import locked from './locked.sh?raw' with { type: 'text' };
@@ -69,6 +70,7 @@ export const postgresqlStandbys: StandbyDriver = {
     const printed = await exec(shell([startsEmpty], directory, identity, String(Math.floor(since / 1000))));
     return printed.trim() === 'empty';
   },
+  hasDiverged,
   async silence(exec, { term, directory }) {
     await exec(shell([assign('SILENT', SILENT), silence], directory, String(term)));
   },
