@@ -3,6 +3,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { hasPostgres } from '../rig/backups/postgres.ts';
 import { canRun, Site } from '../rig/backups/site.ts';
 import { SingleServer } from '../rig/failover/single-server.ts';
+import { run } from '../rig/process.ts';
 import { retry, succeeds, until } from '../rig/waiting.ts';
 
 describe.skipIf(!canRun || !hasPostgres)('a single server with failover', { timeout: 1_200_000 }, () => {
@@ -84,6 +85,10 @@ describe.skipIf(!canRun || !hasPostgres)('a single server with failover', { time
     return succeeds(db.through('db-clients', query, login));
   };
 
+  const pause = (paused: boolean) =>
+    db.kube.ok(['patch', 'datapolicy/db', '--type=merge', '-p', JSON.stringify({ spec: { paused } })]);
+  const condition = async () => (await db.status()).conditions.find(({ type }) => type === 'CanFailOver');
+
   async function loseVolume() {
     await db.kube.ok(['annotate', '--overwrite', 'datapolicy/db', 'perdure.dev/let-go=db-0']);
     await db.kube.ok(['delete', 'pvc/data-db-0', 'pod/db-0']);
@@ -97,9 +102,6 @@ describe.skipIf(!canRun || !hasPostgres)('a single server with failover', { time
   });
 
   it('silences an empty leader that has acknowledged a write, and leaves the choice to the user', async () => {
-    const pause = (paused: boolean) =>
-      db.kube.ok(['patch', 'datapolicy/db', '--type=merge', '-p', JSON.stringify({ spec: { paused } })]);
-    const condition = async () => (await db.status()).conditions.find(({ type }) => type === 'CanFailOver');
     await pause(true);
     await until('the operator has seen the pause', async () => (await condition()).reason === 'PolicyPaused');
     await loseVolume();
@@ -115,6 +117,30 @@ describe.skipIf(!canRun || !hasPostgres)('a single server with failover', { time
     await expect(db.run('switchover', 'sts/db', '--yes', '--accept=lost-commits')).rejects.toMatchObject({ code: 2 });
     await db.settled();
     expect(await db.sql('table notes')).toBe('1');
+  });
+
+  it('silences a leader whose volume was rolled back, and leaves its standbys running', async () => {
+    const node = `node/${(await db.kube.json(['get', 'pod', 'db-0'])).spec.nodeName}`;
+    const { volumeName } = (await db.kube.json(['get', 'pvc', 'data-db-0'])).spec;
+    const { local, hostPath } = (await db.kube.json(['get', `pv/${volumeName}`])).spec;
+    const { path } = local ?? hostPath;
+    const whileDown = async (script: string) => {
+      await site.perdure.command(['fault', 'inject', 'power-off', node]);
+      await run('sh', '-ec', script, 'sh', path);
+      await site.perdure.command(['fault', 'heal', '--all']);
+    };
+    await pause(true);
+    await db.sql('select pg_switch_wal()');
+    await whileDown('cp -a "$1" "$1.before"');
+    await until('a write is acknowledged', () => writesAsOwner(3));
+    await whileDown('find "$1" -mindepth 1 -delete; cp -a "$1.before/." "$1"; rm -r "$1.before"');
+    const grow = "set synchronous_commit = local; select pg_logical_emit_message(true, 'test', repeat(' ', 3000000))";
+    await until("its log has outgrown the standbys'", () => succeeds(db.sql(grow)));
+    await pause(false);
+    await until('the operator refuses', async () => (await condition()).message.includes('Dump that from a standby'));
+    expect(await db.sql('show synchronous_standby_names')).toContain('perdure_nobody');
+    await expect(db.run('switchover', 'sts/db', '--yes', '--accept=lost-commits')).rejects.toThrow('could destroy');
+    expect(await db.sql('select max(n) from notes', db.standby(0))).toBe('3');
   });
 
   it('commits without them once failover is off, and keeps their claims', async () => {

@@ -181,6 +181,30 @@ describe.skipIf(!PROGRAM || !existsSync(PROGRAM))('PostgreSQL failover', () => {
     expect(await hasDiverged(), 'after it has fetched the log over its own').toBe(true);
   });
 
+  it('notices a rollback although both logs end at the same switch of segments', async () => {
+    const [leader, standby] = await armed();
+    const writeAndSwitch = (rows: number) =>
+      leader.sql(
+        'set synchronous_commit = local',
+        `insert into numbers select generate_series(1, ${rows})`,
+        'select pg_switch_wal()',
+      );
+    await writeAndSwitch(1);
+    await leader.sql('checkpoint');
+    leader.stop();
+    leader.shell('cp -a "$PGDATA" "$PGDATA.before"');
+    await leader.start();
+    await writeAndSwitch(500);
+    await standby.until("(pg_last_wal_replay_lsn() - '0/0') % 1048576 = 0 and (select count(*) from numbers) = 501");
+    await driver.detach(standby.exec, { term: 1, name: A });
+    leader.stop();
+    leader.shell('rm -r "$PGDATA" && mv "$PGDATA.before" "$PGDATA"');
+    await leader.start();
+    await writeAndSwitch(2);
+    await leader.sql('checkpoint');
+    expect(await driver.hasDiverged(leader.exec, standby.exec, { timeline: 1 })).toBe(true);
+  });
+
   it('does not prove a wait for a standby that has the log but cannot replay it', async () => {
     const [leader, standby] = await armed();
     await standby.freeze('startup');
