@@ -99,8 +99,8 @@ async function run(argument: string, options: Options, command: Command): Promis
     (each) => NEED_STORE.includes(each.attributeName()) && each.attributeName() in options,
   );
   if (stray !== undefined && options.store === undefined) throw new UserError(`${stray.long} needs --store.`);
-  if (options.accept !== undefined && options.store === undefined && !options.failover)
-    throw new UserError('--accept needs --store or --failover.');
+  if (options.accept !== undefined && options.store === undefined && options.failover === undefined)
+    throw new UserError('--accept needs --store, --failover or --no-failover.');
   const [{ protect }, { LogRefused }, text] = await Promise.all([
     import('../operations/protect/protect.ts'),
     import('../operations/protect/log.ts'),

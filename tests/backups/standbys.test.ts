@@ -3,7 +3,6 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { hasPostgres } from '../rig/backups/postgres.ts';
 import { canRun, Site } from '../rig/backups/site.ts';
 import { SingleServer } from '../rig/failover/single-server.ts';
-import { run } from '../rig/process.ts';
 import { retry, succeeds, until } from '../rig/waiting.ts';
 
 describe.skipIf(!canRun || !hasPostgres)('a single server with failover', { timeout: 1_200_000 }, () => {
@@ -119,30 +118,6 @@ describe.skipIf(!canRun || !hasPostgres)('a single server with failover', { time
     expect(await db.sql('table notes')).toBe('1');
   });
 
-  it('silences a leader whose volume was rolled back, and leaves its standbys running', async () => {
-    const node = `node/${(await db.kube.json(['get', 'pod', 'db-0'])).spec.nodeName}`;
-    const { volumeName } = (await db.kube.json(['get', 'pvc', 'data-db-0'])).spec;
-    const { local, hostPath } = (await db.kube.json(['get', `pv/${volumeName}`])).spec;
-    const { path } = local ?? hostPath;
-    const whileDown = async (script: string) => {
-      await site.perdure.command(['fault', 'inject', 'power-off', node]);
-      await run('sh', '-ec', script, 'sh', path);
-      await site.perdure.command(['fault', 'heal', '--all']);
-    };
-    await pause(true);
-    await db.sql('select pg_switch_wal()');
-    await whileDown('cp -a "$1" "$1.before"');
-    await until('a write is acknowledged', () => writesAsOwner(3));
-    await whileDown('find "$1" -mindepth 1 -delete; cp -a "$1.before/." "$1"; rm -r "$1.before"');
-    const grow = "set synchronous_commit = local; select pg_logical_emit_message(true, 'test', repeat(' ', 3000000))";
-    await until("its log has outgrown the standbys'", () => succeeds(db.sql(grow)));
-    await pause(false);
-    await until('the operator refuses', async () => (await condition()).message.includes('Dump that from a standby'));
-    expect(await db.sql('show synchronous_standby_names')).toContain('perdure_nobody');
-    await expect(db.run('switchover', 'sts/db', '--yes', '--accept=lost-commits')).rejects.toThrow('could destroy');
-    expect(await db.sql('select max(n) from notes', db.standby(0))).toBe('3');
-  });
-
   it('commits without them once failover is off, and keeps their claims', async () => {
     const { failover } = await db.run('protect', 'sts/db', '--no-failover', '--yes');
     expect(failover.message).toContain('data-db-standby-0');
@@ -156,5 +131,30 @@ describe.skipIf(!canRun || !hasPostgres)('a single server with failover', { time
     const traces =
       "select count(*) from pg_roles where rolname ~ 'perdure' union all select count(*) from pg_hba_file_rules where user_name::text ~ 'perdure'";
     expect(await db.sql(traces)).toBe('0\n0');
+  });
+
+  it('silences a leader whose volume was rolled back, and leaves its standbys running', async () => {
+    await db.run('protect', 'sts/db', '--failover', '--yes');
+    await db.settled();
+    const inLeader = (script: string) => db.kube.ok(['exec', 'db-0', '--', 'sh', '-ec', script]);
+    await inLeader('pg_basebackup -U postgres -D "$PGDATA.before" -c fast -N');
+    expect(await writesAsOwner(3)).toBe(true);
+    await pause(true);
+    await until('the operator has seen the pause', async () => (await condition()).reason === 'PolicyPaused');
+    await inLeader('mv "$PGDATA" "$PGDATA.after"; mv "$PGDATA.before" "$PGDATA"');
+    await db.kube.ok(['annotate', '--overwrite', 'datapolicy/db', 'perdure.dev/let-go=db-0']);
+    await db.kube.ok(['delete', 'pod/db-0']);
+    const grow = "set synchronous_commit = local; select pg_logical_emit_message(true, 'test', repeat(' ', 20000000))";
+    await until("its log has outgrown the standbys'", () => succeeds(db.sql(grow)));
+    await pause(false);
+    await until('the operator refuses', async () => (await condition()).message.includes('Dump that from a standby'));
+    expect(await db.sql('show synchronous_standby_names')).toContain('perdure_nobody');
+    await expect(db.run('switchover', 'sts/db', '--yes', '--accept=lost-commits')).rejects.toThrow('could destroy');
+    expect(await db.sql('select max(n) from notes', db.standby(0))).toBe('3');
+    const turnOff = (...more: string[]) => db.run('protect', 'sts/db', '--no-failover', '--yes', ...more);
+    await expect(turnOff()).rejects.toThrow('--accept lost-commits');
+    // The exit status reports the loss.
+    await expect(turnOff('--accept=lost-commits')).rejects.toMatchObject({ code: 2 });
+    expect(await writesAsOwner(4)).toBe(true);
   });
 });

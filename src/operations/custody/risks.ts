@@ -64,8 +64,8 @@ export const RISKS = {
     commands: 'every change',
   },
   'lost-commits': {
-    harm: 'A standby replaces a leader that does not answer, although it may lack acknowledged commits. If the old leader still runs, it may go on acknowledging commits until its node reaches the API server again. Its volume is kept.',
-    commands: '`switchover`',
+    harm: 'A standby replaces a leader that does not answer, although it may lack acknowledged commits. If the old leader still runs, it may go on acknowledging commits until its node reaches the API server again. Its volume is kept. With `protect --no-failover`, a leader that has lost data takes writes again.',
+    commands: '`switchover`, `protect`',
   },
   'only-copy': {
     harm: 'Kept volumes are deleted although they may hold the only copy of some data.',

@@ -2,10 +2,11 @@
 import type { KubeObject } from '../../schema/object.ts';
 import { type Context, OperationError } from '../base/context.ts';
 import { type DataPolicy, policySpec } from '../base/data-policy.ts';
+import { failoverCondition } from '../base/failover.ts';
 import type { Container, StatefulSet } from '../base/observed.ts';
 import type { Reason } from '../base/reason.ts';
 import { MAX_STANDBYS, standbyOf, standbySetName } from '../base/standby-set.ts';
-import { accepts } from '../custody/risks.ts';
+import { accepts, flagFor } from '../custody/risks.ts';
 import type { LeaderReport } from '../databases/standby-driver.ts';
 import { type Database, execIn, isReplicated, type PlacedMember, readDatabase } from '../failover/database.ts';
 import { findLeader, whyUnsupported } from '../failover/find-leader.ts';
@@ -17,7 +18,7 @@ import { readLeader } from '../failover/standby-set/source.ts';
 import { leaderReportIn, type Survey } from '../failover/survey.ts';
 import { memberTransport } from '../members/index.ts';
 import { DatabaseClient } from '../policy/database-client.ts';
-import { PolicyReader } from '../policy/reader.ts';
+import { PolicyReader, readPolicyOf } from '../policy/reader.ts';
 import type { FailoverPlan, ProtectOptions } from './options.ts';
 
 /** With two, the loss of one pauses no commit. */
@@ -108,6 +109,14 @@ async function lossInFailover(
   return new DatabaseClient({ client, clock, transport }).lossInSwitchover(target, leader);
 }
 
+/** @throws OperationError if the end of failover would let a leader serve that has lost data */
+async function checkNotSilenced({ client, clock }: Context, options: ProtectOptions): Promise<void> {
+  const policy = await readPolicyOf(client, options.namespace, options.name);
+  const { reason, message } = failoverCondition(policy?.status ?? {}, clock.now()) ?? {};
+  if (reason === 'LeaderSilenced' && !accepts(options, 'lost-commits'))
+    throw new OperationError(`${message}. To go on with the leader's present data, pass ${flagFor('lost-commits')}`);
+}
+
 /**
  * Changes no data. The measurement adds a few empty records to the log.
  * @throws OperationError if the database cannot be armed
@@ -122,6 +131,7 @@ export async function checkFailover(
   if (count !== undefined && !enabled) throw new OperationError('--standbys needs --failover');
   if (count !== undefined && !(Number.isInteger(count) && count >= 0 && count <= MAX_STANDBYS))
     throw new OperationError(`--standbys must be a whole number from 0 to ${MAX_STANDBYS}`);
+  if (enabled === false) await checkNotSilenced(context, options);
   if (!enabled) return undefined;
   if (policy === undefined)
     throw new OperationError('failover needs a PostgreSQL StatefulSet that no other operator controls');

@@ -69,7 +69,7 @@ async function makePlan(context: Context, options: ProtectOptions): Promise<Prep
   const addsSchedule = options.store !== undefined && !facts.schedules.some((each) => backsUp(each, facts.set));
   const access = addsSchedule ? await readAccess(context, options) : undefined;
   // With failover, this risk concerns the promotions, and not the schedule's runs.
-  const accept = options.accept?.filter((id) => !options.failover || id !== 'volatile-data');
+  const accept = options.accept?.filter((id) => id !== 'lost-commits' && !(options.failover && id === 'volatile-data'));
   const { wanted: unmarked, unprotected, ...plan } = planProtection({ ...options, ...log, access, accept }, facts);
   const policy = unmarked.find(({ kind }) => kind === 'DataPolicy');
   const armsFailover = await checkFailover(context, options, facts.set, policy);

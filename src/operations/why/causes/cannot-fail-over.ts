@@ -21,8 +21,8 @@ function waysOut({ metadata }: StatefulSet, policy: DataPolicy, state: string | 
     );
   const keep = fix(
     'to go on with the data that the leader has now, turn failover off',
-    commandLine(`protect sts/${name} --no-failover`, { namespace }, {}),
-    risk("clients then write to a database that lacks the earlier commits. Those stay on the standbys' volumes"),
+    commandLine(`protect sts/${name} --no-failover`, { namespace }, { accept: 'lost-commits' }),
+    risk('clients then write to a database that lacks the earlier commits. First dump those from a standby'),
   );
   if (state === 'LeaderSilenced') return [promote('to get the earlier data back'), keep];
   const leader = world.observed.pods.find(
