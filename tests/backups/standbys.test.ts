@@ -153,8 +153,9 @@ describe.skipIf(!canRun || !hasPostgres)('a single server with failover', { time
     expect(await db.sql('select max(n) from notes', db.standby(0))).toBe('3');
     const turnOff = (...more: string[]) => db.run('protect', 'sts/db', '--no-failover', '--yes', ...more);
     await expect(turnOff()).rejects.toThrow('--accept lost-commits');
-    // The exit status reports the loss.
-    await expect(turnOff('--accept=lost-commits')).rejects.toMatchObject({ code: 2 });
+    // The command fails, because the DataPolicy still reports the loss.
+    const { code, stdout } = await turnOff('--accept=lost-commits').catch((error) => error);
+    expect([code, JSON.parse(stdout).failover.state]).toEqual([1, 'off']);
     expect(await writesAsOwner(4)).toBe(true);
   });
 });
