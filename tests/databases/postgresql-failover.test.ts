@@ -179,6 +179,9 @@ describe.skipIf(!PROGRAM || !existsSync(PROGRAM))('PostgreSQL failover', () => {
     await attach(standby, 1, A);
     await standby.until('pg_last_wal_receive_lsn() - pg_last_wal_replay_lsn() > 8192');
     expect(await hasDiverged(), 'after it has fetched the log over its own').toBe(true);
+    expect(await standby.report()).toMatchObject({ isOverwritten: false, hasUnreplayedLog: true });
+    await driver.markOverwritten(standby.exec, { term: 1 });
+    expect(await standby.report()).toMatchObject({ isOverwritten: true });
   });
 
   it('notices a rollback although both logs end at the same switch of segments', async () => {
@@ -212,6 +215,14 @@ describe.skipIf(!PROGRAM || !existsSync(PROGRAM))('PostgreSQL failover', () => {
     await standby.until('pg_last_wal_receive_lsn() > pg_last_wal_replay_lsn()');
     await leader.sql('insert into numbers values (2)');
     expect(await driver.prove(leader.exec, { term: 1, names: [A] })).toBe(false);
+  });
+
+  it('drops the mark of an overwritten log once the standby replays again', async () => {
+    const [leader, standby] = await armed();
+    await driver.markOverwritten(standby.exec, { term: 1 });
+    await leader.sql('insert into numbers values (1)');
+    await standby.until('exists (select from numbers)');
+    expect(await standby.report()).toMatchObject({ isOverwritten: false });
   });
 
   it('fences the leader across restarts, refuses older terms, and logs no password', async () => {

@@ -59,6 +59,9 @@ export interface StandbyReport extends CommonReport {
   readonly isStreaming: boolean;
   /** At each connection, it replaces its log from this position on with its source's. */
   readonly resumesAt: number;
+  readonly hasUnreplayedLog: boolean;
+  /** It has replayed nothing since `markOverwritten`. */
+  readonly isOverwritten: boolean;
   /** The time since its source last sent anything. Null if it is not connected. */
   readonly silentMs: number | null;
   /** What it met when it tried the leader's address. */
@@ -92,6 +95,8 @@ export interface StandbyDriver {
   hasDiverged(leader: Exec, standby: Exec, on: { readonly timeline: number }): Promise<boolean>;
   /** Makes a server's commits wait for `NO_STANDBY`, as soon as it has started. `waitFor` takes that back. */
   silence(exec: Exec, step: Term & { readonly directory: string }): Promise<void>;
+  /** Records on a standby that the end of its log may be another server's. */
+  markOverwritten(exec: Exec, step: Term): Promise<void>;
   /** Makes the leader's commits wait for one of these standbys. An empty list returns to the user's own settings. */
   waitFor(exec: Exec, step: Term & Retention & { readonly names: readonly string[] }): Promise<void>;
   /** Whether only these standbys can acknowledge a commit now, and one of them has every earlier commit. */

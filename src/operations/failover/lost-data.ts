@@ -42,7 +42,12 @@ export function troubleOfData(survey: Survey, record: FailoverStatus): 'empty' |
 export function mayBeOverwritten(member: SeenMember, survey: Survey, record: FailoverStatus): boolean {
   const leader = leaderReportIn(survey);
   const standby = standbyReportOf(member);
-  if (leader?.timeline !== record.timeline || standby === undefined) return false;
+  if (standby === undefined) return false;
+  if (standby.isOverwritten) return true;
+  // A leader that was never checked can no longer be compared. A standby cannot replay the log of another history.
+  if (leader === undefined)
+    return standby.hasUnreplayedLog && !standby.isStreaming && wasReadyUnchecked(survey, record);
+  if (leader.timeline !== record.timeline) return false;
   return troubleOfData(survey, record) === 'behind' && leader.position > standby.resumesAt;
 }
 

@@ -10,8 +10,10 @@ import { shortened } from '../base/text.ts';
 import { nameOf } from '../workload/objects.ts';
 import type { Arming, ArmingStep } from './arm.ts';
 import { execIn, keepBytesOf, memberNamed, type PlacedMember } from './database.ts';
+import { mayBeOverwritten } from './lost-data.ts';
 import type { Reach } from './observe.ts';
 import { swapRecord } from './record.ts';
+import { type SeenMember, type Survey, standbyReportOf } from './survey.ts';
 
 /** A standby that has just died must not keep the operator from the leader for long. */
 const STEP_MS = 15_000;
@@ -54,6 +56,17 @@ async function run(reach: Reach, record: FailoverStatus, step: ArmingStep): Prom
 export async function silenceLeader({ context, transport, database }: Reach, record: FailoverStatus): Promise<void> {
   const exec = execIn(context, transport, database, memberNamed(database, record.leader), STEP_MS);
   await database.driver.silence(exec, record).catch(() => {});
+}
+
+/** Only the leader shows which standbys it may have overwritten, and it may be gone when one is to be promoted. */
+export async function markOverwritten(reach: Reach, survey: Survey, record: FailoverStatus): Promise<void> {
+  const { context, transport, database } = reach;
+  const unmarked = survey.standbys.filter(
+    (each) => mayBeOverwritten(each, survey, record) && !standbyReportOf(each)?.isOverwritten,
+  );
+  const mark = ({ name }: SeenMember): Promise<void> =>
+    database.driver.markOverwritten(execIn(context, transport, database, memberNamed(database, name), STEP_MS), record);
+  await Promise.allSettled(unmarked.map(mark));
 }
 
 export interface Armed {

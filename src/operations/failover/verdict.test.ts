@@ -56,3 +56,12 @@ it.each([
   const seen = survey(leader({ position, waitsFor: [NO_STANDBY], hasCommitted: false }));
   expect(whyNoFailover(seen, RECORD, NOW)?.reason).toBe(reason);
 });
+
+it.each([
+  ['have been marked', 'StandbysOverwritten', {}, { isOverwritten: true }],
+  ['cannot replay the log of an unchecked start', 'StandbysOverwritten', RESTARTED, { hasUnreplayedLog: true }],
+  ['have an incomplete record of a checked start', undefined, {}, { hasUnreplayedLog: true }],
+])('a lost leader whose standbys %s: %s', (_, reason, pod, report) => {
+  const seen = survey(leader('unreachable', pod), both({ isStreaming: false, ...report }));
+  expect(whyNoFailover(seen, RECORD, NOW)?.reason).toBe(reason);
+});

@@ -247,6 +247,7 @@ export class Standbys extends Database {
     if (data.isDetached || data.id !== id || data.timeline > timeline) return;
     const isOfOtherHistory = !isPrefix(data.rows, rows);
     data.isOverwritten ||= isOfOtherHistory && data.timeline === timeline && rows.length > resumesAt(data);
+    standby.hasUnreplayedLog ||= data.isOverwritten && rows.length > data.rows.length;
     if (isOfOtherHistory) return;
     standby.source = source;
     Object.assign(data, { timeline, history, wasLeader: false });

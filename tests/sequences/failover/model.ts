@@ -13,7 +13,7 @@ const NEW_MS = 600_000;
 const START_MS = 3000;
 const READS = ['report', 'prove', 'flush', 'hasSeenShutdown', 'startsEmpty', 'readLog'];
 /** These refuse an older term, but store none. */
-const TERMLESS = ['silence', 'copySettings'];
+const TERMLESS = ['silence', 'copySettings', 'markOverwritten'];
 
 /** The driver's steps, as its scripts carry them out. */
 const STEPS = {
@@ -28,6 +28,8 @@ const STEPS = {
         silentMs: isStreaming ? 0 : null,
         leader: met,
         resumesAt: resumesAt(server.data),
+        isOverwritten: server.volume.markedAt === rows.length,
+        hasUnreplayedLog: server.hasUnreplayedLog === true,
       };
       return { ...common, ...link, role: 'follower', name, ownName: 'own', settings, slot: null, freeBytes: 2 ** 30 };
     }
@@ -54,6 +56,7 @@ const STEPS = {
   },
   startsEmpty: (_, { data }, { identity, since }) => data.id !== identity && data.createdAt >= since,
   readLog: (_, { data }, { since = data.rows.length }) => ({ position: since, write: data.rows[since - 1] }),
+  markOverwritten: (_, { data, volume }) => void Object.assign(volume, { markedAt: data.rows.length }),
   silence: (_, { data }) => void Object.assign(data, { waitsFor: [NO_STANDBY] }),
   waitFor(_, { data }, { names }) {
     if (data.isStandby) throw new Error('it is a standby');

@@ -219,7 +219,9 @@ class Failovers extends Sequence {
     const step = { command: 'switchover', isForced: true };
     await this.execute(step, this.callOf(step), { accept: ['lost-commits'] });
     // No standby can be promoted then, so the user dumps one and goes on with the leader.
-    if (this.#needsChoice() && this.#hasReachedStandbys()) await scene.setFailover(false);
+    const standbys = [...database.servers.values()].filter(({ name }) => name !== 'db-0');
+    const areAllMarked = standbys.every(({ data, volume }) => data && volume.markedAt === data.rows.length);
+    if (this.#needsChoice() && (areAllMarked || this.#hasReachedStandbys())) await scene.setFailover(false);
     if (!(await scene.until(this.#isServing, OUTAGE_MS))) oracle.fail('no-way-out', this.output.at(-1));
   }
 

@@ -71,6 +71,8 @@ export function standby(
     isAttached: true,
     isStreaming: true,
     resumesAt: 96,
+    isOverwritten: false,
+    hasUnreplayedLog: false,
     silentMs: 0,
     leader: 'answers',
     slot: null,

@@ -21,7 +21,7 @@ import { answerWithin, ask, type Query, type Reach, surveyOf } from '../../failo
 import { gistOf, type Trend, trendAfter } from '../../failover/pace.ts';
 import { failover } from '../../failover/reasons.ts';
 import { swapRecord, updateStatus, withVerdict } from '../../failover/record.ts';
-import { carryOut, silenceLeader } from '../../failover/steps.ts';
+import { carryOut, markOverwritten, silenceLeader } from '../../failover/steps.ts';
 import { leaderReportIn, type Survey } from '../../failover/survey.ts';
 import { cannot, isEvidenceFresh, type Verdict, verdictOn, whyNoFailover } from '../../failover/verdict.ts';
 import type { MemberTransport } from '../../members/transport.ts';
@@ -97,6 +97,7 @@ export class DatabaseWatch {
       this.#judge(context, survey, record, began);
     }
     const suspicion = this.#suspicion;
+    if (suspicion?.isLost) await markOverwritten({ ...reach, transport: this.#transports.steps }, survey, record!);
     // The evidence ends with that server, so the record has to stop claiming that the standbys have every commit.
     if (suspicion?.isLost && record!.armed && (hasServed(survey, record!) || areAllOverwritten(survey, record!))) {
       await swapRecord(context, policy, { ...record!, armed: false }, cannot(failover.NotArmed({})));

@@ -8,6 +8,7 @@ import { hasDiverged } from './compare-logs.ts';
 import demote from './demote.sh?raw' with { type: 'text' };
 import detach from './detach.sh?raw' with { type: 'text' };
 import locked from './locked.sh?raw' with { type: 'text' };
+import markOverwritten from './mark-overwritten.sh?raw' with { type: 'text' };
 import measure from './measure.sh?raw' with { type: 'text' };
 import mountsSql from './mounts.sql?raw' with { type: 'text' };
 import promote from './promote.sh?raw' with { type: 'text' };
@@ -73,6 +74,9 @@ export const postgresqlStandbys: StandbyDriver = {
   hasDiverged,
   async silence(exec, { term, directory }) {
     await exec(shell([assign('SILENT', SILENT), silence], directory, String(term)));
+  },
+  async markOverwritten(exec, { term }) {
+    await exec(step(markOverwritten, { term }));
   },
   async waitFor(exec, { term, names, keepBytes }) {
     await exec(step(wait, { term, names, bytes: keepBytes }));

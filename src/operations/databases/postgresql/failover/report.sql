@@ -13,6 +13,8 @@ select current_setting('data_directory') || E'\n' || (jsonb_build_object(
 || case when pg_is_in_recovery() then (select jsonb_build_object(
   'role', 'follower',
   'position', greatest(pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn()) - '0/0',
+  'isOverwritten', coalesce(pg_read_file('pgsql_tmp.overwritten', 0, 64, true) = replayed || E'\n', false),
+  'hasUnreplayedLog', coalesce(pg_last_wal_receive_lsn() > replayed, false),
   'resumesAt', (select replayed - '0/0' - (replayed - '0/0') % bytes_per_wal_segment from pg_control_init()),
   'settings', encode(sha256(pg_read_binary_file('perdure-leader-settings', 0, 16777216, true)), 'hex'),
   'name', name,
