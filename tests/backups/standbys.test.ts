@@ -77,11 +77,11 @@ describe.skipIf(!canRun || !hasPostgres)('a single server with failover', { time
     expect((await db.kube.json(['get', 'datapolicy', 'copy'])).spec.failover).toBeUndefined();
   });
 
-  /** As an application that creates its tables when it starts. Returns whether the write was acknowledged. */
-  const writesAsOwner = async (n: number) => {
+  /** As an application that creates its tables when it starts, and tries again if it cannot connect. */
+  const writeAsOwner = (n: number) => {
     const query = `create table if not exists notes (n int); insert into notes values (${n})`;
     const login = { PGUSER: 'postgres', PGPASSWORD: 'test' };
-    return succeeds(db.through('db-clients', query, login));
+    return retry(`the write of ${n} is acknowledged`, () => db.through('db-clients', query, login));
   };
 
   const pause = (paused: boolean) =>
@@ -95,7 +95,7 @@ describe.skipIf(!canRun || !hasPostgres)('a single server with failover', { time
 
   it('replaces a leader that starts empty before it acknowledges anything', async () => {
     await loseVolume();
-    await until('a write is acknowledged', () => writesAsOwner(1));
+    await writeAsOwner(1);
     await db.settled();
     expect(await db.sql('table notes')).toBe('1');
   });
@@ -104,7 +104,7 @@ describe.skipIf(!canRun || !hasPostgres)('a single server with failover', { time
     await pause(true);
     await until('the operator has seen the pause', async () => (await condition()).reason === 'PolicyPaused');
     await loseVolume();
-    await until('the empty leader acknowledges a write', () => writesAsOwner(2));
+    await writeAsOwner(2);
     await pause(false);
     await until('the operator refuses', async () => (await condition()).message.includes('may have acknowledged'));
     expect(await db.sql('show synchronous_standby_names')).toContain('perdure_nobody');
@@ -138,7 +138,7 @@ describe.skipIf(!canRun || !hasPostgres)('a single server with failover', { time
     await db.settled();
     const inLeader = (script: string) => db.kube.ok(['exec', 'db-0', '--', 'sh', '-ec', script]);
     await inLeader('pg_basebackup -U postgres -D "$PGDATA.before" -c fast -N');
-    expect(await writesAsOwner(3)).toBe(true);
+    await writeAsOwner(3);
     await pause(true);
     await until('the operator has seen the pause', async () => (await condition()).reason === 'PolicyPaused');
     await inLeader('mv "$PGDATA" "$PGDATA.after"; mv "$PGDATA.before" "$PGDATA"');
@@ -156,6 +156,6 @@ describe.skipIf(!canRun || !hasPostgres)('a single server with failover', { time
     // The command fails, because the DataPolicy still reports the loss.
     const { code, stdout } = await turnOff('--accept=lost-commits').catch((error) => error);
     expect([code, JSON.parse(stdout).failover.state]).toEqual([1, 'off']);
-    expect(await writesAsOwner(4)).toBe(true);
+    await writeAsOwner(4);
   });
 });

@@ -5,6 +5,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import { postgresqlStandbys as driver } from '../../src/operations/databases/postgresql/failover/index.ts';
 import { postgresqlStandbySet } from '../../src/operations/databases/postgresql/standby-set/index.ts';
 import { NO_STANDBY } from '../../src/operations/databases/standby-driver.ts';
+import { markOf } from '../../src/operations/failover/survey.ts';
 import { until } from '../rig/waiting.ts';
 import { initialize, KEEP, type Member, PROGRAM, startLeader, startStandby } from './postgresql-failover-servers.ts';
 
@@ -177,11 +178,39 @@ describe.skipIf(!PROGRAM || !existsSync(PROGRAM))('PostgreSQL failover', () => {
     expect(await hasDiverged(), 'before the standby has connected').toBe(true);
 
     await attach(standby, 1, A);
-    await standby.until('pg_last_wal_receive_lsn() - pg_last_wal_replay_lsn() > 8192');
+    await standby.until('pg_last_wal_receive_lsn() - pg_last_wal_replay_lsn() > 65536');
     expect(await hasDiverged(), 'after it has fetched the log over its own').toBe(true);
     expect(await standby.report()).toMatchObject({ isOverwritten: false, hasUnreplayedLog: true });
     await driver.markOverwritten(standby.exec, { term: 1 });
     expect(await standby.report()).toMatchObject({ isOverwritten: true });
+  });
+
+  it('notices a rollback to before an earlier report, and no ordinary restart', async () => {
+    const [leader] = await armed();
+    const mark = async () => markOf(await leader.report());
+    const rewrittenBefore = async (earlier) => (await driver.report(leader.exec, { mark: earlier })).rewrittenBefore;
+    const insert = 'insert into numbers select generate_series(1, 500)';
+    for (const each of [insert, 'select pg_switch_wal()', 'select pg_switch_wal(); checkpoint']) {
+      await leader.sql(each);
+      const earlier = await mark();
+      expect(earlier.digest).toHaveLength(64);
+      await leader.restart();
+      await leader.sql('set synchronous_commit = local', insert);
+      expect(await rewrittenBefore(earlier), `after ${each}`).toBeNull();
+    }
+    leader.stop();
+    leader.shell('cp -a "$PGDATA" "$PGDATA.before"');
+    await leader.start();
+    await leader.sql('set synchronous_commit = local', insert);
+    const earlier = await mark();
+    leader.stop();
+    leader.shell('rm -r "$PGDATA" && mv "$PGDATA.before" "$PGDATA"');
+    await leader.start();
+    // The same statement gives records at the same positions.
+    await leader.sql('set synchronous_commit = local', insert, insert);
+    expect(await rewrittenBefore(earlier)).toBe(earlier.position);
+    expect(await rewrittenBefore({ ...earlier, timeline: 2 })).toBeNull();
+    expect(await rewrittenBefore({ ...earlier, position: 2 ** 40 }), 'its segment is missing').toBeNull();
   });
 
   it('notices a rollback although both logs end at the same switch of segments', async () => {

@@ -886,6 +886,24 @@ spec:
                       description: When the operator last checked it. CanFailOver is unknown 3 minutes later.
                       type: string
                       format: date-time
+                    mark:
+                      description: The end of the leader's log at about that time. It shows a later rollback of the leader's volume.
+                      type: object
+                      properties:
+                        identity:
+                          description: The database's system identifier.
+                          type: string
+                        timeline:
+                          description: The timeline of that log.
+                          type: integer
+                          format: int64
+                        position:
+                          description: The position in bytes.
+                          type: integer
+                          format: int64
+                        digest:
+                          description: A digest of the last bytes before that position.
+                          type: string
                 leader:
                   description: The last known leader. Set while roles are labelled.
                   type: object

@@ -18,6 +18,15 @@ export interface SynchronousStandby {
   readonly claimUid: string;
 }
 
+/** The end of a leader's durable log at some time. Only a rollback changes the log before it. */
+export interface LogMark {
+  readonly identity: string;
+  readonly timeline: number;
+  readonly position: number;
+  /** Of the last bytes before the position. */
+  readonly digest: string;
+}
+
 export interface FailoverStatus {
   readonly leader: string;
   /** Increases before each step on the leader, and before each promotion. */
@@ -39,6 +48,8 @@ export interface FailoverStatus {
   /** The address of the leader before the last promotion. Its DNS name may still resolve to it. */
   readonly formerAddress?: string | undefined;
   readonly observedAt: string;
+  /** It is renewed with `observedAt`. */
+  readonly mark?: LogMark | undefined;
 }
 
 /** The operator renews `observedAt` every minute. */

@@ -360,6 +360,12 @@ const status = observedStatus('What the policy is doing.', {
     restarts: integer("The restart count of the leader's container at that time."),
     formerAddress: text("The leader's address before the last promotion."),
     observedAt: time('When the operator last checked it. CanFailOver is unknown 3 minutes later.'),
+    mark: object("The end of the leader's log at about that time. It shows a later rollback of the leader's volume.", {
+      identity: text("The database's system identifier."),
+      timeline: integer('The timeline of that log.', { format: 'int64' }),
+      position: integer('The position in bytes.', { format: 'int64' }),
+      digest: text('A digest of the last bytes before that position.'),
+    }),
   }),
   leader: object('The last known leader. Set while roles are labelled.', {
     member: text('The name of the pod.'),

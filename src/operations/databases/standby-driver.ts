@@ -1,5 +1,6 @@
 // What failover needs from a database whose commits can wait for a named standby.
 // src/operations/failover/README.md has the protocol.
+import type { LogMark } from '../base/failover.ts';
 import type { Reason } from '../base/reason.ts';
 import type { ExecOptions } from './driver.ts';
 
@@ -26,6 +27,10 @@ interface CommonReport {
 export interface LeaderReport extends CommonReport {
   readonly role: 'leader';
   readonly timeline: number;
+  /** Of the last bytes of its log. Null if they cannot be read. */
+  readonly digest: string | null;
+  /** The position of the mark in the question, if the log before it has changed since. */
+  readonly rewrittenBefore: number | null;
   readonly port: number;
   /** A commit waits for one of these standbys. Empty if it waits only as the user's own settings say. */
   readonly waitsFor: readonly string[];
@@ -59,6 +64,7 @@ export interface StandbyReport extends CommonReport {
   readonly isStreaming: boolean;
   /** At each connection, it replaces its log from this position on with its source's. */
   readonly resumesAt: number;
+  /** Apart from an incomplete last record. */
   readonly hasUnreplayedLog: boolean;
   /** It has replayed nothing since `markOverwritten`. */
   readonly isOverwritten: boolean;
@@ -83,9 +89,16 @@ interface Retention {
   readonly keepBytes: number;
 }
 
+export interface Question {
+  /** A standby also tries this address. */
+  readonly leader?: { readonly address: string; readonly port: number } | undefined;
+  /** A leader of that database and timeline also compares its log with this. */
+  readonly mark?: LogMark | undefined;
+}
+
 export interface StandbyDriver {
-  /** Changes nothing. With `leader`, a standby also tries that address. */
-  report(exec: Exec, leader?: { readonly address: string; readonly port: number }): Promise<ServerReport>;
+  /** Changes nothing. */
+  report(exec: Exec, question?: Question): Promise<ServerReport>;
   /** Whether the directory has no database, or another that was created at or after `since`. It needs no server. */
   startsEmpty(
     exec: Exec,

@@ -30,8 +30,10 @@ export function troubleOfData(survey: Survey, record: FailoverStatus): 'empty' |
   if (leader === undefined) return survey.startsEmpty ? 'empty' : undefined;
   if (leader.identity !== record.identity) return leader.isNew || isSilenced(survey) ? 'empty' : undefined;
   if (isSilenced(survey) || survey.hasDiverged) return 'behind';
-  const isAhead = (standby: StandbyReport): boolean =>
-    leader.timeline < record.timeline || (!standby.isStreaming && standby.position > leader.position);
+  const isAhead = ({ isStreaming, position }: StandbyReport): boolean =>
+    leader.timeline < record.timeline ||
+    (!isStreaming && position > leader.position) ||
+    position >= (leader.rewrittenBefore ?? Number.POSITIVE_INFINITY);
   return leader.timeline <= record.timeline && witnessesIn(survey, record).some(isAhead) ? 'behind' : undefined;
 }
 
@@ -45,8 +47,7 @@ export function mayBeOverwritten(member: SeenMember, survey: Survey, record: Fai
   if (standby === undefined) return false;
   if (standby.isOverwritten) return true;
   // A leader that was never checked can no longer be compared. A standby cannot replay the log of another history.
-  if (leader === undefined)
-    return standby.hasUnreplayedLog && !standby.isStreaming && wasReadyUnchecked(survey, record);
+  if (leader === undefined) return standby.hasUnreplayedLog && !standby.isStreaming && hasServed(survey, record);
   if (leader.timeline !== record.timeline) return false;
   return troubleOfData(survey, record) === 'behind' && leader.position > standby.resumesAt;
 }
@@ -80,7 +81,7 @@ function wasReadyUnchecked(survey: Survey, record: FailoverStatus): boolean {
 /** Whether the leader must be taken to have acknowledged a client's commit that waited for no recorded standby. */
 export function hasServed(survey: Survey, record: FailoverStatus): boolean {
   const leader = leaderReportIn(survey);
-  if (wasReadyUnchecked(survey, record)) return true;
+  if (survey.clearance === undefined || wasReadyUnchecked(survey, record)) return true;
   const trouble = troubleOfData(survey, record);
   if (leader === undefined || trouble === undefined) return false;
   const isFromEarlierPod = trouble === 'empty' && leader.createdAt < (survey.leader.pod?.startedAt ?? 0);

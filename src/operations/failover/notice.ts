@@ -3,7 +3,7 @@
 import type { FailoverStatus } from '../base/failover.ts';
 import type { LeaderReport, StandbyReport } from '../databases/standby-driver.ts';
 import { troubleOfData } from './lost-data.ts';
-import { recordedIn, type Survey, standbyReportOf, witnessesIn } from './survey.ts';
+import { leaderReportIn, recordedIn, type Survey, standbyReportOf, witnessesIn } from './survey.ts';
 
 /** For each trouble, how long it must last without a sign of progress, and how messages describe it. */
 export const TROUBLES = {
@@ -85,6 +85,7 @@ export function suspicionAfter(
   const isUnchanged = !isStarting && earlier?.positions === positions && earlier.trouble === trouble;
   const since = isUnchanged ? earlier.since : Math.max(began, now - LONGEST_SURVEY_MS);
   // A survey may read the leader before its standbys. Only the next one shows that it had less than they did.
-  const isConfirmed = isUnchanged || trouble !== 'behind';
+  const isRewritten = typeof leaderReportIn(survey)?.rewrittenBefore === 'number';
+  const isConfirmed = isUnchanged || trouble !== 'behind' || isRewritten;
   return { trouble, since, isLost: isConfirmed && now - since >= TROUBLES[trouble].afterMs, restarts, positions };
 }

@@ -1,19 +1,22 @@
 // Surveys a database: asks its leader, and has each standby try the leader too.
 import { parseTime } from '../../base/time.ts';
+import { EVENTS } from '../../client/resources.ts';
 import { type Context, pause } from '../base/context.ts';
 import { isUnreachable, ZONE_LABEL } from '../base/facts/node-facts.ts';
 import { conditionOf, containersOf, isReady, revisionLabel } from '../base/facts/pod-facts.ts';
-import type { FailoverStatus } from '../base/failover.ts';
-import type { ContainerStatus, Pod } from '../base/observed.ts';
+import type { FailoverStatus, LogMark } from '../base/failover.ts';
+import type { ContainerStatus, Event, Pod } from '../base/observed.ts';
 import { shortened } from '../base/text.ts';
-import type { ServerReport } from '../databases/standby-driver.ts';
+import type { Question, ServerReport } from '../databases/standby-driver.ts';
 import { MemberTimeout, type MemberTransport } from '../members/transport.ts';
 import { UNREACHABLE } from '../workload/pods/dead-nodes.ts';
+import { clearanceAfter } from './clearance.ts';
 import { execIn, memberNamed, type PlacedMember, type Replicated } from './database.ts';
-import { firstUnchecked, isSilenced, mayBeOverwritten } from './lost-data.ts';
+import { firstUnchecked, isSilenced, mayBeOverwritten, troubleOfData } from './lost-data.ts';
 import { pathInClaim, whyCannotSucceed } from './placement.ts';
 import { unfit } from './reasons.ts';
 import {
+  type Clearance,
   leaderReportIn,
   recordedIn,
   type SeenMember,
@@ -66,9 +69,9 @@ export interface Reach {
 export function ask(
   { context, transport, database }: Reach,
   member: PlacedMember,
-  leader?: { readonly address: string; readonly port: number },
+  question?: Question,
 ): Query<ServerReport> {
-  return started(database.driver.report(execIn(context, transport, database, member, REPORT_MS), leader));
+  return started(database.driver.report(execIn(context, transport, database, member, REPORT_MS), question));
 }
 
 function stateOf({ pod, container }: PlacedMember, now: number): SeenPod['state'] {
@@ -101,6 +104,7 @@ function seenPod(member: PlacedMember, now: number): SeenPod | null {
     address: pod.status.podIP,
     state: stateOf(member, now),
     restarts: status?.restartCount ?? 0,
+    hasStarted: (status?.state?.running ?? status?.state?.terminated ?? status?.lastState?.terminated) !== undefined,
     startedAt: parseTime(pod.status.startTime),
     isReady: isReady(pod),
     lastReadyStart: lastReadyStart(pod, status),
@@ -135,14 +139,35 @@ function seen(context: Context, member: PlacedMember, answer: Answer | undefined
 }
 
 /** An entrypoint takes seconds to create a database and open it to clients. This tells before then. */
-async function startsEmpty(reach: Reach, leader: PlacedMember, { pod, silence }: SeenMember): Promise<boolean> {
+async function startsEmpty(
+  reach: Reach,
+  leader: PlacedMember,
+  { pod, silence }: SeenMember,
+): Promise<boolean | undefined> {
   const { context, transport, database } = reach;
   const record = database.policy.status?.failover;
   // A new template may keep its data in another directory.
-  if (silence?.kind !== 'failed' || record?.armed !== true || pod?.revision !== record.revision) return false;
+  if (silence?.kind !== 'failed' || record?.armed !== true || pod?.revision !== record.revision) return undefined;
   const exec = execIn(context, transport, database, leader, REPORT_MS);
   const asking = database.driver.startsEmpty(exec, { ...record, since: pod.startedAt });
-  return (await answerWithin(context, started(asking).ended, SHELL_MS)) === true;
+  const answer = await answerWithin(context, started(asking).ended, SHELL_MS);
+  return answer instanceof Error ? undefined : answer;
+}
+
+/** Only its events outlast a pod. */
+async function ranInEarlierPod({ context, database }: Reach, leader: PlacedMember, survey: Survey): Promise<boolean> {
+  const record = database.policy.status?.failover;
+  const uid = survey.leader.pod?.uid;
+  if (record?.armed !== true || uid === record.podUid) return false;
+  if (survey.leader.report !== undefined && troubleOfData(survey, record) === undefined) return false;
+  const target = { ...EVENTS, namespace: database.namespace };
+  const fieldSelector = `involvedObject.kind=Pod,involvedObject.name=${leader.name},reason=Started`;
+  const events = await context.client.list<Event>(target, { fieldSelector }).catch(() => null);
+  const isUncheckedStart = ({ involvedObject, lastTimestamp }: Event): boolean =>
+    involvedObject.uid !== uid &&
+    involvedObject.fieldPath?.endsWith(`{${leader.container?.name}}`) !== false &&
+    parseTime(lastTimestamp) > parseTime(record.observedAt);
+  return events?.items.some(isUncheckedStart) ?? true;
 }
 
 /** A volume is rolled back only while its server is down, so the logs are compared only if it may have been. */
@@ -164,9 +189,9 @@ async function hasDiverged(reach: Reach, survey: Survey): Promise<boolean> {
   return (await Promise.all(comparisons)).includes(true);
 }
 
-function withOverwritten(survey: Survey, record: FailoverStatus | undefined): Survey {
+function withOverwritten(survey: Survey, record: FailoverStatus): Survey {
   const judged = (member: SeenMember): SeenMember =>
-    record && mayBeOverwritten(member, survey, record) ? { ...member, obstacle: unfit.LogOverwritten({}) } : member;
+    mayBeOverwritten(member, survey, record) ? { ...member, obstacle: unfit.LogOverwritten({}) } : member;
   return { ...survey, standbys: survey.standbys.map(judged) };
 }
 
@@ -178,19 +203,24 @@ interface SurveyOptions {
   readonly operation: string | undefined;
   /** A query of the leader that has already begun. */
   readonly query?: Query<ServerReport> | undefined;
+  /** A later one than the record's. */
+  readonly mark?: LogMark | undefined;
+  /** That of the previous survey. */
+  readonly clearance?: Clearance | undefined;
 }
 
 export async function surveyOf(reach: Reach, leader: PlacedMember, options: SurveyOptions): Promise<Survey> {
   const { context, transport, database } = reach;
-  const { port, operation, isPatient, query = ask(reach, leader) } = options;
+  const record = database.policy.status?.failover;
+  const { port, operation, isPatient, mark = record?.mark, query = ask(reach, leader, { mark }) } = options;
   const tryShell = () => started(execIn(context, transport, database, leader, REPORT_MS)(['true']));
   const early = hasReport(query.answer) ? undefined : tryShell();
   // A leader without an address is tried at one that refuses at once.
   const address = leader.pod?.status.podIP;
   const target = address === undefined || port === undefined ? { address: '127.0.0.1', port: 1 } : { address, port };
   const others = database.members.filter((each) => each !== leader);
-  const queries = others.map((each) => ask(reach, each, target));
-  const recorded = database.policy.status?.failover?.standbys.map(({ member }) => member) ?? [];
+  const queries = others.map((each) => ask(reach, each, { leader: target }));
+  const recorded = record?.standbys.map(({ member }) => member) ?? [];
   const ofWitnesses = queries.filter((_, index) => recorded.length === 0 || recorded.includes(others[index]!.name));
   const replies = await Promise.all(ofWitnesses.map(({ ended }) => ended));
   const witnesses = replies.flatMap((each) => (each instanceof Error || each.role === 'leader' ? [] : each));
@@ -223,10 +253,13 @@ export async function surveyOf(reach: Reach, leader: PlacedMember, options: Surv
     standbys: await Promise.all(standbys),
     startsEmpty: await isEmpty,
     hasDiverged: false,
+    ranInEarlierPod: false,
+    clearance: undefined,
     operation,
   };
-  return withOverwritten(
-    { ...survey, hasDiverged: await hasDiverged(reach, survey) },
-    database.policy.status?.failover,
-  );
+  if (record === undefined) return survey;
+  const compared = { ...survey, hasDiverged: await hasDiverged(reach, survey) };
+  const whole = { ...compared, ranInEarlierPod: await ranInEarlierPod(reach, leader, compared) };
+  const clearance = clearanceAfter(options.clearance, whole, record, context.clock.monotonic());
+  return withOverwritten({ ...whole, clearance }, record);
 }

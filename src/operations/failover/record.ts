@@ -32,7 +32,7 @@ export async function updateStatus(
   }
 }
 
-const apartFromTime = (record: FailoverStatus | undefined) => record && { ...record, observedAt: '' };
+const apartFromRenewal = (record: FailoverStatus | undefined) => record && { ...record, observedAt: '', mark: null };
 
 /** @throws RecordChanged unless the stored record is still that of `policy` */
 export function swapRecord(
@@ -42,7 +42,7 @@ export function swapRecord(
   verdict?: Verdict,
 ): Promise<DataPolicy> {
   return updateStatus(context, policy, (status) => {
-    if (!deepEqual(apartFromTime(status.failover), apartFromTime(policy.status?.failover)))
+    if (!deepEqual(apartFromRenewal(status.failover), apartFromRenewal(policy.status?.failover)))
       throw new RecordChanged('another process has changed the standbys in the meantime');
     const swapped = { ...status, failover: next };
     return verdict === undefined ? swapped : withVerdict(swapped, verdict, context.clock.now());

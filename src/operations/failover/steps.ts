@@ -4,7 +4,7 @@ import { rfc3339 } from '../../base/time.ts';
 import { STATEFUL_SETS } from '../../client/resources.ts';
 import type { Context } from '../base/context.ts';
 import { type DataPolicy, policySpec, setsOf } from '../base/data-policy.ts';
-import { FAILOVER_ANNOTATION, type FailoverStatus } from '../base/failover.ts';
+import { FAILOVER_ANNOTATION, type FailoverStatus, type LogMark } from '../base/failover.ts';
 import type { StatefulSet } from '../base/observed.ts';
 import { shortened } from '../base/text.ts';
 import { nameOf } from '../workload/objects.ts';
@@ -77,13 +77,16 @@ export interface Armed {
 }
 
 /** @throws RecordChanged */
-export async function carryOut(reach: Reach, arming: Arming): Promise<Armed> {
+export async function carryOut(reach: Reach, arming: Arming, mark: LogMark | undefined): Promise<Armed> {
   const { context, database } = reach;
   const { steps } = arming;
-  const record = { ...arming.record, observedAt: rfc3339(context.clock.now()) };
+  const record = { ...arming.record, observedAt: rfc3339(context.clock.now()), mark };
   const { set } = memberNamed(database, record.leader)!;
-  const mark = JSON.stringify({ sets: setsOf(database.policy), connection: policySpec(database.policy).connection });
-  if (set.metadata.annotations?.[FAILOVER_ANNOTATION] !== mark) await annotate(context, set, mark);
+  const annotation = JSON.stringify({
+    sets: setsOf(database.policy),
+    connection: policySpec(database.policy).connection,
+  });
+  if (set.metadata.annotations?.[FAILOVER_ANNOTATION] !== annotation) await annotate(context, set, annotation);
   const isNew = steps.length > 0 || !deepEqual(arming.record, database.policy.status?.failover);
   let policy = isNew ? await swapRecord(context, database.policy, record) : database.policy;
   const results = await Promise.all(steps.map((step) => run(reach, record, step).catch((error: Error) => error)));

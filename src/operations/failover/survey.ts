@@ -1,5 +1,5 @@
 // What the decisions about failover are based on, as plain data.
-import type { FailoverStatus } from '../base/failover.ts';
+import type { FailoverStatus, LogMark } from '../base/failover.ts';
 import type { Reason } from '../base/reason.ts';
 import type { LeaderReport, ServerReport, StandbyReport } from '../databases/standby-driver.ts';
 
@@ -23,6 +23,8 @@ export interface SeenPod {
   /** `stopping` lasts only as long as the grace period. `starting` covers every other state without a container. */
   readonly state: 'running' | 'starting' | 'unschedulable' | 'stopping';
   readonly restarts: number;
+  /** Its container is running, or has run. */
+  readonly hasStarted: boolean;
   /** When its kubelet took it on, by the node's clock. NaN before that. */
   readonly startedAt: number;
   readonly isReady: boolean;
@@ -43,10 +45,23 @@ export interface SeenMember {
   readonly obstacle: Reason | null;
 }
 
+/** What one survey passes to the next, for as long as no unchecked container of the leader can have served unseen. */
+export interface Clearance {
+  /** A reading of the monotonic clock. */
+  readonly at: number;
+  /** Identifies the leader's container at that time. */
+  readonly container: string;
+  /** Whether that container was last seen to have its data, or to be silenced. */
+  readonly isHarmless: boolean | undefined;
+}
+
 export interface Survey {
   readonly leader: SeenMember;
-  /** The leader's server does not answer yet, and its volume is seen to lack the recorded database. */
-  readonly startsEmpty: boolean;
+  /** While the leader's server does not answer yet, whether its volume lacks the recorded database. */
+  readonly startsEmpty: boolean | undefined;
+  /** A pod that is gone may have started the leader's container since the record was last renewed. */
+  readonly ranInEarlierPod: boolean;
+  readonly clearance: Clearance | undefined;
   /** The leader's log is seen to differ from a recorded standby's. */
   readonly hasDiverged: boolean;
   readonly standbys: readonly SeenMember[];
@@ -56,6 +71,9 @@ export interface Survey {
 
 export const leaderReportIn = ({ leader: { report } }: Pick<Survey, 'leader'>): LeaderReport | undefined =>
   report?.role === 'leader' ? report : undefined;
+
+export const markOf = ({ identity, timeline, position, digest }: LeaderReport): LogMark | undefined =>
+  digest === null ? undefined : { identity, timeline, position, digest };
 
 export const standbyReportOf = (member: SeenMember | undefined): StandbyReport | undefined =>
   member?.report?.role === 'follower' ? member.report : undefined;

@@ -13,8 +13,10 @@ const ROLLED_BACK = 20;
 /** An entrypoint runs initdb, then its init scripts on a server without network, and then the server for clients. */
 const INITDB_MS = 1500;
 const INITIALIZATION_MS = 5000;
+/** With `hasLateProbe`, a leader that has lost data serves its address for this long before its pod is Ready. */
+const LATE_PROBE_MS = 20_000;
 
-const SEGMENT = 16;
+export const SEGMENT = 16;
 
 /** A standby fetches the log again from the start of the segment in which its own ends. */
 export const resumesAt = ({ rows }) => rows.length - (rows.length % SEGMENT);
@@ -47,6 +49,10 @@ class Server {
     return Boolean(this.data) && !(this.isInitializing && now - this.startedAt < INITDB_MS);
   }
 
+  get isUnready() {
+    return this.isInitializing || this.isUnprobed;
+  }
+
   get isLinked() {
     return this.source !== undefined;
   }
@@ -68,8 +74,8 @@ export class Standbys extends Database {
   successor;
   /** A standby was promoted with `--accept lost-commits`. */
   wasForced = false;
-  /** The leader when a standby was last detached, if it had answered a query and still could. */
-  leaderAtFence;
+  /** The end of the leader's log in its latest report. */
+  reportedPosition = 0;
   /** How often in a row the leader has started without all of its data. */
   strayStarts = 0;
   #histories = [];
@@ -87,7 +93,7 @@ export class Standbys extends Database {
     const { annotations } = this.podOverrides;
     this.podOverrides.annotations = (pod) => ({
       ...annotations(pod),
-      ...(this.running.get(pod.metadata.uid)?.isInitializing && { 'simulate.perdure.dev/never-ready': 'true' }),
+      ...(this.running.get(pod.metadata.uid)?.isUnready && { 'simulate.perdure.dev/never-ready': 'true' }),
     });
   }
 
@@ -161,6 +167,8 @@ export class Standbys extends Database {
       Object.assign(server, { isInitializing: true, hasInitScripts: this.random.chance(0.5) });
     this.running.set(uid, server);
     this.servers.set(name, server);
+    const isStray = data && (this.historyOf(data)?.isStray ?? server.isInitializing);
+    server.isUnprobed = isFirst && isStray && this.setup.hasLateProbe;
     this.notify();
     if (data === null) return;
     Object.assign(data, { timeline: 1, term: 0, waitsFor: [], name: null, ...data });
@@ -196,18 +204,23 @@ export class Standbys extends Database {
   }
 
   /** Call it once the server has crashed. A snapshot is from before the database was armed. */
-  damage({ name, volume }, action) {
+  damage({ name, volume }, { action, isWithinSegment }) {
     const { data } = volume;
     if (action === 'come-back-empty' || data === null) volume.data = null;
     else {
-      const taken = data.rows.splice(-ROLLED_BACK);
+      const acknowledged = data.rows.indexOf(this.historyOf(data).acknowledged.at(-1)) + 1;
+      const taken = data.rows.splice(isWithinSegment ? resumesAt(data) : -ROLLED_BACK);
       const isStandby = name !== 'db-0' && data.isStandby;
       if (isStandby && !data.isDetached) for (const write of taken) this.#takenFromStandbys.add(write);
       // The settings are on the same volume, and a standby gets no log after it has been detached.
       data.isDetached = false;
       if (action === 'restore-snapshot')
         Object.assign(data, { waitsFor: [], term: 0, name: null, settings: null, wasArmed: false });
-      if (!isStandby) this.#beginHistory(data, true);
+      if (!isStandby && taken.length > 0) {
+        this.#beginHistory(data, true);
+        const lacksReported = this.reportedPosition > data.rows.length && this.reportedPosition <= acknowledged;
+        Object.assign(this.historyOf(data), { lacksReported });
+      }
     }
     this.oracle.excuse();
   }
@@ -247,6 +260,7 @@ export class Standbys extends Database {
     if (data.isDetached || data.id !== id || data.timeline > timeline) return;
     const isOfOtherHistory = !isPrefix(data.rows, rows);
     data.isOverwritten ||= isOfOtherHistory && data.timeline === timeline && rows.length > resumesAt(data);
+    if (data.isOverwritten && isOfOtherHistory) standby.refetched = rows;
     standby.hasUnreplayedLog ||= data.isOverwritten && rows.length > data.rows.length;
     if (isOfOtherHistory) return;
     standby.source = source;
@@ -274,12 +288,11 @@ export class Standbys extends Database {
     return armed && standbys.every(lacks);
   }
 
-  /** Whether the API server knows of this start of the server, and shows its pod as Ready. */
+  /** Whether the API server knows of this start of the server. */
   #isPublished({ name, uid, startedAt }) {
     const { metadata, status } = this.object('core/pods', name) ?? {};
     const isThisStart = ({ state }) => Date.parse(state.running?.startedAt) > startedAt - 1000;
-    const isReady = status?.conditions?.some((each) => each.type === 'Ready' && each.status === 'True');
-    return metadata?.uid === uid && isReady && status.containerStatuses.some(isThisStart);
+    return metadata?.uid === uid && status.containerStatuses?.some(isThisStart);
   }
 
   #acknowledge(leader) {
@@ -294,8 +307,7 @@ export class Standbys extends Database {
       if (this.#isRecordFalse(data, position))
         this.oracle.fail('false-record', `no recorded standby has write ${write}`);
       history.acknowledged.push(write);
-      history.server = leader;
-      history.wasReady ||= history.isStray && this.#isPublished(leader);
+      history.wasPublished ||= history.isStray && this.#isPublished(leader);
       leader.hasCommitted = true;
       this.oracle.acknowledged(write, { isDoomed: volume.isDoomed, isStray: history.isStray });
       if (leader !== this.leader) continue;
@@ -316,13 +328,17 @@ export class Standbys extends Database {
 
   #tick(server) {
     const { name, role, isSlow, pending } = server;
+    if (server.isUnprobed && this.world.clock.now() - server.startedAt >= LATE_PROBE_MS) {
+      server.isUnprobed = false;
+      this.notify();
+    }
     if (server.isInitializing) this.#initialize(server);
     else if (role === 'follower' && name !== 'db-0') {
       this.#connect(server);
       if (server.source && !isSlow && this.random.chance(0.7)) catchUp(server, server.source);
     } else if (role === 'leader' && name === 'db-0') {
       const history = this.historyOf(server.data);
-      history.wasReadyUnchecked ||= history.isStray && !server.hasAnswered && this.#isPublished(server);
+      history.ranUnchecked ||= history.isStray && !server.hasAnswered && this.#isPublished(server);
       this.#acknowledge(server);
       const { rows } = server.data;
       if (pending.length < CLIENTS) pending.push({ write: ++this.#lastWrite, position: rows.push(this.#lastWrite) });
@@ -330,9 +346,8 @@ export class Standbys extends Database {
     if (server.data) server.data.offset = server.data.rows.length;
   }
 
-  /** Whether a stray leader committed only before it was Ready, reported none of that, and could not be asked at the fence. */
-  #isUnseen = ({ isStray, wasReady, wasReported, server }) =>
-    isStray && !wasReady && !wasReported && server !== this.leaderAtFence;
+  /** Whether a stray leader has left no trace: its kubelet reported no start, and it reported no commit. */
+  #isUnseen = ({ isStray, wasPublished, wasReported }) => isStray && !wasPublished && !wasReported;
 
   /** The user has accepted that commits are lost, and that the old leader may go on. */
   #forceOut(data) {

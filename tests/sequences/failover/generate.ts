@@ -120,13 +120,19 @@ function lostForGood(random) {
 
 /** The leader comes back with less data, perhaps while the operator cannot look. */
 function damagedLeader(random) {
-  const damage = { action: random.pick(DAMAGES), member: 0, forMs: LONG_MS, afterMs: random.pick([0, 300, 700, 1100]) };
+  const damage = {
+    action: random.pick(DAMAGES),
+    member: 0,
+    forMs: LONG_MS,
+    afterMs: random.pick([0, 300, 700, 1100]),
+    isWithinSegment: random.chance(0.5),
+  };
   const blind = {
     ...drawAction(random, random.pick(['kill-operator', 'lose-api', 'hide-kubelet', 'delay-step'])),
     member: 0,
   };
   const next = {
-    action: random.pick(['restart', 'power-off', 'cut-off']),
+    action: random.pick(['restart', 'power-off', 'cut-off', 'drain']),
     member: 0,
     forMs: random.pick([1000, LONG_MS]),
     afterMs: random.pick([7000, 12_000]),
@@ -165,5 +171,6 @@ export function generateFailover(seed) {
   };
   const steps = PLOTS[seed % PLOTS.length](random);
   const ofSingleServer = { replicas: 1, hasReaders: false, standbys: setup.replicas - 1 };
-  return { seed, setup: random.chance(0.3) ? { ...setup, ...ofSingleServer } : setup, steps };
+  const shape = random.chance(0.3) ? ofSingleServer : {};
+  return { seed, setup: { ...setup, ...shape, hasLateProbe: random.chance(0.5) }, steps };
 }

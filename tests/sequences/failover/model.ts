@@ -3,7 +3,7 @@ import { sleep } from '../../../src/base/clock.ts';
 import { restartOf } from '../../../src/operations/databases/day-two.ts';
 import { NO_STANDBY } from '../../../src/operations/databases/standby-driver.ts';
 import { model } from '../containers.ts';
-import { resumesAt, Standbys, TICK_MS } from './database.ts';
+import { resumesAt, SEGMENT, Standbys, TICK_MS } from './database.ts';
 import { MoreContainers, useMoreDrivers } from './more-drivers.ts';
 
 const WITNESS_MS = 2000;
@@ -17,7 +17,7 @@ const TERMLESS = ['silence', 'copySettings', 'markOverwritten'];
 
 /** The driver's steps, as its scripts carry them out. */
 const STEPS = {
-  report(database, server, { met }) {
+  report(database, server, { met, mark }) {
     const { id, term, rows, timeline, waitsFor, name, isDetached, settings = null, createdAt } = server.data;
     const common = { identity: id, term, position: rows.length, directory: '/data', obstacle: null };
     const isStreaming = server.source !== undefined && database.reaches(server, server.source);
@@ -38,6 +38,9 @@ const STEPS = {
       .map(({ data }) => ({ name: data.name ?? 'own', position: data.rows.length }));
     const isNew = database.world.clock.now() - createdAt < NEW_MS;
     if (server.hasCommitted && !server.isInitializing) database.historyOf(server.data).wasReported = true;
+    database.reportedPosition = rows.length;
+    const isSameLog = mark?.identity === id && mark.timeline === timeline;
+    const isRewritten = isSameLog && String(rows[mark.position - 1]) !== mark.digest;
     const quiet = { isWritingLog: false, retainsLog: false, unloadedFile: null, ownWait: [], port: 5432 };
     const hasWaitingCommits = waitsFor.length > 0 && server.pending.length > 0;
     return {
@@ -46,6 +49,8 @@ const STEPS = {
       role: 'leader',
       settings: 'same',
       timeline,
+      digest: String(rows.at(-1)),
+      rewrittenBefore: isRewritten ? mark.position : null,
       waitsFor,
       followers,
       isNew,
@@ -55,7 +60,12 @@ const STEPS = {
     };
   },
   startsEmpty: (_, { data }, { identity, since }) => data.id !== identity && data.createdAt >= since,
-  readLog: (_, { data }, { since = data.rows.length }) => ({ position: since, write: data.rows[since - 1] }),
+  /** A standby that has fetched its last segment again has its source's version of it. */
+  readLog(_, { data, refetched }, { since = data.rows.length }) {
+    const positions = [since, since - (since % SEGMENT)];
+    const rowsAt = (position) => (position > resumesAt(data) && refetched) || data.rows;
+    return { position: since, writes: positions.map((position) => rowsAt(position)[position - 1] ?? null) };
+  },
   markOverwritten: (_, { data, volume }) => void Object.assign(volume, { markedAt: data.rows.length }),
   silence: (_, { data }) => void Object.assign(data, { waitsFor: [NO_STANDBY] }),
   waitFor(_, { data }, { names }) {
@@ -134,8 +144,6 @@ class StandbyContainers extends MoreContainers {
     return this.member(pod);
   }
 
-  #isWatched = (server) => server?.hasAnswered && !server.isHung && this.#isInReach(server.node);
-
   #isInReach(node) {
     const { cutOff, world } = this.database;
     return world.machines.get(node)?.on !== false && !cutOff.has(node) && !this.hidden.has(node);
@@ -152,7 +160,6 @@ class StandbyContainers extends MoreContainers {
     const met = step.address && (await this.#witness(this.member(pod), step));
     const server = await this.#serverFor(pod, verb);
     server.hasAnswered = true;
-    if (verb === 'detach') database.leaderAtFence = this.#isWatched(database.leader) ? database.leader : undefined;
     if (step.term < server.data.term) throw new Error('the step has an older term');
     const result = await STEPS[verb](database, server, { ...step, met });
     if (!isWrite) return result;
@@ -201,9 +208,9 @@ function useModelDriver(setup) {
   const driver = restartOf('postgresql');
   const call = async (exec, verb, step) => {
     const fields = typeof step === 'object' ? step : {};
-    const { term, name, names, avoid, since, address } = fields;
-    const given =
-      verb === 'startsEmpty' ? { identity: fields.identity, since } : { term, name, names, avoid, since, address };
+    const { term, name, names, avoid, since, identity, leader, mark } = fields;
+    const ofReads = { startsEmpty: { identity, since }, report: { address: leader?.address, mark } };
+    const given = ofReads[verb] ?? { term, name, names, avoid, since };
     const options = ['promote', 'stop', 'flush'].includes(verb) ? { timeoutMs: 660_000 } : {};
     return JSON.parse(await exec(model(verb, JSON.stringify(given)), options));
   };
@@ -212,9 +219,9 @@ function useModelDriver(setup) {
     ...Object.fromEntries(Object.keys(STEPS).map((verb) => [verb, (exec, step) => call(exec, verb, step)])),
     copySettings: (_leader, standby, step) => call(standby, 'copySettings', step),
     async hasDiverged(leader, standby) {
-      const { position, write } = await call(standby, 'readLog');
-      const { write: written = write } = await call(leader, 'readLog', { since: position });
-      return written !== write;
+      const { position, writes } = await call(standby, 'readLog');
+      const { writes: written } = await call(leader, 'readLog', { since: position });
+      return written.some((write, index) => write !== null && write !== (writes[index] ?? write));
     },
     demote: (leader, _standby, step) => call(leader, 'demote', step),
   };

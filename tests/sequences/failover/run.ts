@@ -175,7 +175,7 @@ class Failovers extends Sequence {
   #needsChoice() {
     const { data } = this.database.leader ?? {};
     const history = data && this.database.historyOf(data);
-    const wasLostUnchecked = history?.wasReadyUnchecked && this.steps.some(({ action }) => action in LOSSES);
+    const wasLostUnchecked = history?.ranUnchecked && this.steps.some(({ action }) => action in LOSSES);
     const mayHaveServed = history?.acknowledged.length > 0 || this.database.strayStarts > 1 || wasLostUnchecked;
     return history?.isStray && (mayHaveServed || this.#hasReachedStandbys()) && data.waitsFor.includes(NO_STANDBY);
   }
@@ -188,13 +188,16 @@ class Failovers extends Sequence {
     return standbys.length > 0 && this.database.historyOf(leader.data).isStray && standbys.every(isReached);
   }
 
-  /** Whether the only trouble was a rollback of the leader, perhaps while no operator ran, and it still serves. */
+  /** Whether the only trouble was a rollback of the leader, perhaps while no operator could look, and it still serves. */
   #isUnnoticed() {
     const { steps, database } = this;
     const isRollback = ({ action, member }) => ['roll-disk-back', 'restore-snapshot'].includes(action) && member === 0;
-    const isPlain =
-      steps.some(isRollback) && steps.every((step) => isRollback(step) || step.action === 'kill-operator');
-    return isPlain && this.#isServing() && database.historyOf(database.leader.data).isStray;
+    const isBlinding = ({ action }) => ['kill-operator', 'lose-api', 'hide-kubelet'].includes(action);
+    const isPlain = steps.some(isRollback) && steps.every((step) => isRollback(step) || isBlinding(step));
+    if (!isPlain || !this.#isServing()) return false;
+    const { isStray, lacksReported } = database.historyOf(database.leader.data);
+    const isRemembered = lacksReported && steps.every(({ action }) => action !== 'kill-operator');
+    return isStray && (isRemembered || !steps.some(({ isWithinSegment }) => isWithinSegment));
   }
 
   /** Whether a failover waits for a successor whose volume was deleted, and which may have had the last commits. */

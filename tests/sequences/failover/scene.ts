@@ -100,9 +100,9 @@ export class FailoverScene extends Scene {
     this.#lastFor(ms, () => machine.boot());
   }
 
-  #damage(server, action) {
+  #damage(server, step) {
     this.#powerOff(this.world.machines.get(server.node), 200);
-    this.database.damage(server, action);
+    this.database.damage(server, step);
   }
 
   async #loseVolume({ name, volume }) {
@@ -160,7 +160,8 @@ export class FailoverScene extends Scene {
   }
 
   /** Begins a fault or an action of the user, and does not wait for its end. */
-  begin({ action, member, forMs }) {
+  begin(step) {
+    const { action, member, forMs } = step;
     const { world, database, containers } = this;
     const name = this.nameOf(member);
     const node = database.object('core/pods', name)?.spec.nodeName;
@@ -182,9 +183,9 @@ export class FailoverScene extends Scene {
       hang: () => server && this.#flag(server, 'isHung', forMs),
       'slow-standby': () => server && this.#flag(server, 'isSlow', forMs),
       'delay-step': () => Object.assign(containers, { delayMs: forMs + LATE_MS }),
-      'come-back-empty': () => server && this.#damage(server, action),
-      'roll-disk-back': () => server && this.#damage(server, action),
-      'restore-snapshot': () => server && this.#damage(server, action),
+      'come-back-empty': () => server && this.#damage(server, step),
+      'roll-disk-back': () => server && this.#damage(server, step),
+      'restore-snapshot': () => server && this.#damage(server, step),
       'lose-volume': () => server && this.#loseVolume(server),
       restart: () => attempt(world.client.delete(here(PODS), name)),
       apply: () => attempt(world.client.patch(here(STATEFUL_SETS), 'db', 'merge', rollout)),

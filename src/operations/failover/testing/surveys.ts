@@ -30,6 +30,8 @@ export const leaderReport = (changes: Partial<LeaderReport> = {}): LeaderReport 
   ...COMMON,
   role: 'leader',
   timeline: 2,
+  digest: 'end',
+  rewrittenBefore: null,
   port: 5432,
   waitsFor: [nameOf(1), nameOf(2)],
   ownWait: [],
@@ -46,7 +48,14 @@ export const leaderReport = (changes: Partial<LeaderReport> = {}): LeaderReport 
 
 function member(ordinal: number, answer: ServerReport | Silence['kind'], pod: Partial<SeenPod>): SeenMember {
   const place = { node: `node-${ordinal}`, zone: undefined, address: undefined, isNodeLost: false };
-  const start = { restarts: 0, startedAt: NOW, isReady: true, lastReadyStart: 0, hasReadinessProbe: true };
+  const start = {
+    restarts: 0,
+    hasStarted: true,
+    startedAt: NOW,
+    isReady: true,
+    lastReadyStart: 0,
+    hasReadinessProbe: true,
+  };
   const isSilent = typeof answer === 'string';
   return {
     name: `db-${ordinal}`,
@@ -86,7 +95,9 @@ export const both = (answer: Partial<StandbyReport> | Silence['kind'] = {}): rea
 
 export const survey = (first = leader(), standbys = both()): Survey => ({
   leader: first,
-  startsEmpty: false,
+  startsEmpty: undefined,
+  ranInEarlierPod: false,
+  clearance: { at: 0, container: 'pod-0/0', isHarmless: true },
   hasDiverged: false,
   standbys,
   operation: undefined,

@@ -3,7 +3,7 @@
 import { parseTime, rfc3339 } from '../../../base/time.ts';
 import type { Context } from '../../base/context.ts';
 import { DATA_POLICIES, type DataPolicy, policySpec } from '../../base/data-policy.ts';
-import type { FailoverStatus } from '../../base/failover.ts';
+import type { FailoverStatus, LogMark } from '../../base/failover.ts';
 import { nullIfMissing, readOne } from '../../base/reads.ts';
 import type { Reason } from '../../base/reason.ts';
 import { whyNoNewLeader } from '../../changes/promotion/begin.ts';
@@ -22,7 +22,7 @@ import { gistOf, type Trend, trendAfter } from '../../failover/pace.ts';
 import { failover } from '../../failover/reasons.ts';
 import { swapRecord, updateStatus, withVerdict } from '../../failover/record.ts';
 import { carryOut, markOverwritten, silenceLeader } from '../../failover/steps.ts';
-import { leaderReportIn, type Survey } from '../../failover/survey.ts';
+import { type Clearance, leaderReportIn, markOf, type Survey } from '../../failover/survey.ts';
 import { cannot, isEvidenceFresh, type Verdict, verdictOn, whyNoFailover } from '../../failover/verdict.ts';
 import type { MemberTransport } from '../../members/transport.ts';
 import { hasPromoted, type Promotions } from './promotions.ts';
@@ -46,6 +46,9 @@ export class DatabaseWatch {
   #known: { readonly reach: Reach; readonly leader: PlacedMember } | undefined;
   #trend: Trend | undefined;
   #suspicion: Suspicion | undefined;
+  #clearance: Clearance | undefined;
+  /** From the leader's last report that showed no loss. It holds only while the record has this term. */
+  #marked: { readonly mark: LogMark | undefined; readonly term: number } | undefined;
   /** Until then, a report with this gist needs no survey. */
   #calm: { readonly gist: string; readonly until: number } | undefined;
   #checked: { readonly obstacle: string | undefined; readonly at: number } | undefined;
@@ -64,7 +67,8 @@ export class DatabaseWatch {
   async round(context: Context, { metadata }: DataPolicy): Promise<number> {
     const { client, clock } = context;
     const began = clock.monotonic();
-    const query = this.#known && ask(this.#known.reach, this.#known.leader);
+    const asked = this.#marked?.mark;
+    const query = this.#known && ask(this.#known.reach, this.#known.leader, { mark: asked });
     if (query !== undefined && (await this.#isCalm(context, query))) return PULSE_MS;
     this.#calm = undefined;
     const policy = await client.get<DataPolicy>(
@@ -86,14 +90,17 @@ export class DatabaseWatch {
     const isSamePod = leader.pod?.metadata.uid === this.#known?.leader.pod?.metadata.uid;
     this.#known = { reach, leader };
     const record = policy.status?.failover;
-    const options = { port: record?.port, operation: lock?.command, query: isSamePod ? query : undefined };
-    let survey = await surveyOf(reach, leader, options);
+    if (record !== undefined && this.#marked?.term !== record.term)
+      this.#marked = { mark: record.mark, term: record.term };
+    const { mark } = this.#marked ?? {};
+    const options = { port: record?.port, operation: lock?.command, mark, clearance: this.#clearance };
+    let survey = await surveyOf(reach, leader, { ...options, query: isSamePod && mark === asked ? query : undefined });
     this.#judge(context, survey, record, began);
     if (this.#suspicion?.isLost && this.#hasLostData() && !isSilenced(survey) && !policySpec(policy).paused) {
       await silenceLeader({ ...reach, transport: this.#transports.steps }, record!);
       // The pod may have been read before its restart was reported, and its readiness says whether it had clients.
       const pod = await readOne(client, 'Pod', database.namespace, leader.name).catch(nullIfMissing);
-      survey = await surveyOf(reach, { ...leader, pod }, { ...options, query: undefined });
+      survey = await surveyOf(reach, { ...leader, pod }, { ...options, clearance: this.#clearance });
       this.#judge(context, survey, record, began);
     }
     const suspicion = this.#suspicion;
@@ -117,6 +124,7 @@ export class DatabaseWatch {
   }
 
   #judge({ clock }: Context, survey: Survey, record: FailoverStatus | undefined, began: number): void {
+    this.#clearance = survey.clearance;
     this.#suspicion = record && suspicionAfter(this.#suspicion, survey, record, { began, now: clock.monotonic() });
   }
 
@@ -137,10 +145,12 @@ export class DatabaseWatch {
     const now = context.clock.monotonic();
     const trend = trendAfter(this.#trend, answer, now);
     const isStuck = answer.isWritingLog && answer.position === this.#trend?.report.position;
-    const isCalm = gistOf(trend) === calm.gist && now < calm.until && !isStuck;
+    const isCalm = gistOf(trend) === calm.gist && now < calm.until && !isStuck && answer.rewrittenBefore === null;
     if (!isCalm) return false;
     this.#trend = trend;
     this.#suspicion = undefined;
+    this.#clearance &&= { ...this.#clearance, at: now };
+    this.#marked &&= { ...this.#marked, mark: markOf(answer) };
     return true;
   }
 
@@ -164,11 +174,8 @@ export class DatabaseWatch {
       // A promotion has begun since the survey.
       if (record?.term !== policy.status?.failover?.term) return status;
       const isDue = renews && record !== undefined && now - parseTime(record.observedAt) >= RENEWAL_MS;
-      return withVerdict(
-        isDue ? { ...status, failover: { ...record, observedAt: rfc3339(now) } } : status,
-        verdict,
-        now,
-      );
+      const renewal = { observedAt: rfc3339(now), mark: this.#marked?.mark };
+      return withVerdict(isDue ? { ...status, failover: { ...record, ...renewal } } : status, verdict, now);
     });
   }
 
@@ -195,7 +202,13 @@ export class DatabaseWatch {
     const trend = trendAfter(this.#trend, report, clock.monotonic());
     this.#trend = trend;
     const arming = decideArming(database.policy.status?.failover, survey, report, trend);
-    const { policy, hasProgressed, error } = await carryOut({ ...reach, transport: this.#transports.steps }, arming);
+    const mark = markOf(report);
+    this.#marked = { mark, term: arming.record.term };
+    const { policy, hasProgressed, error } = await carryOut(
+      { ...reach, transport: this.#transports.steps },
+      arming,
+      mark,
+    );
     if (hasProgressed) return SOON_MS;
     const record = { ...policy.status!.failover!, observedAt: rfc3339(clock.now()) };
     const verdict = await this.#checking(reach, verdictOn(survey, record, clock.now(), error));

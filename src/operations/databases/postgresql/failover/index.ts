@@ -8,6 +8,7 @@ import { hasDiverged } from './compare-logs.ts';
 import demote from './demote.sh?raw' with { type: 'text' };
 import detach from './detach.sh?raw' with { type: 'text' };
 import locked from './locked.sh?raw' with { type: 'text' };
+import logEndSql from './log-end.sql?raw' with { type: 'text' };
 import markOverwritten from './mark-overwritten.sh?raw' with { type: 'text' };
 import measure from './measure.sh?raw' with { type: 'text' };
 import mountsSql from './mounts.sql?raw' with { type: 'text' };
@@ -44,6 +45,7 @@ const SILENT = `synchronous_standby_names = 'ANY 1 (${NO_STANDBY})'`;
 const SOURCE = compact(sourceSql);
 const REPORT = compact(reportSql)
   .replace('MOUNTS', MOUNTS)
+  .replace('LOG_END', compact(logEndSql))
   .replace('SOURCE', () => SOURCE)
   .replace('SETTINGS', () => SETTINGS);
 
@@ -63,9 +65,10 @@ export function step(script: string, { term, names = [], bytes = 0, avoid = '' }
 }
 
 export const postgresqlStandbys: StandbyDriver = {
-  async report(exec, leader) {
+  async report(exec, { leader, mark } = {}) {
     const address = leader === undefined ? [] : [leader.address, String(leader.port)];
-    return reportFrom(await exec(shell([session, ...LOGIN, assign('REPORT_SQL', REPORT), report], ...address)));
+    const query = REPORT.replace('MARKED_AT', mark === undefined ? 'null' : String(BigInt(mark.position)));
+    return reportFrom(await exec(shell([session, ...LOGIN, assign('REPORT_SQL', query), report], ...address)), mark);
   },
   async startsEmpty(exec, { directory, identity, since }) {
     const printed = await exec(shell([startsEmpty], directory, identity, String(Math.floor(since / 1000))));

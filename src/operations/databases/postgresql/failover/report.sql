@@ -1,4 +1,5 @@
--- Prints the data directory, and then one line of JSON. The words in capitals stand for the files of those names.
+-- Prints the data directory, and then one line of JSON. MARKED_AT stands for a position in the WAL, and the other words in
+-- capitals for the files of those names.
 select current_setting('data_directory') || E'\n' || (jsonb_build_object(
   'identity', system_identifier::text,
   'term', coalesce(nullif(current_setting('perdure.term', true), '')::bigint, 0),
@@ -14,7 +15,9 @@ select current_setting('data_directory') || E'\n' || (jsonb_build_object(
   'role', 'follower',
   'position', greatest(pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn()) - '0/0',
   'isOverwritten', coalesce(pg_read_file('pgsql_tmp.overwritten', 0, 64, true) = replayed || E'\n', false),
-  'hasUnreplayedLog', coalesce(pg_last_wal_receive_lsn() > replayed, false),
+  -- A source that is lost within a record has sent it up to the end of a page. Few records are longer than eight pages.
+  'hasUnreplayedLog', coalesce((select received > replayed and ((received - '0/0') % wal_block_size > 0 or received - replayed > 8 * wal_block_size)
+    from pg_control_init(), pg_last_wal_receive_lsn() received), false),
   'resumesAt', (select replayed - '0/0' - (replayed - '0/0') % bytes_per_wal_segment from pg_control_init()),
   'settings', encode(sha256(pg_read_binary_file('perdure-leader-settings', 0, 16777216, true)), 'hex'),
   'name', name,
@@ -32,7 +35,8 @@ select current_setting('data_directory') || E'\n' || (jsonb_build_object(
   left join (SOURCE) s on true)
 else jsonb_build_object(
   'role', 'leader',
-  'position', pg_current_wal_flush_lsn() - '0/0',
+  'position', flushed,
+  'digests', array(select LOG_END from unnest(array[flushed, MARKED_AT]) at),
   'settings', encode(sha256(convert_to((SETTINGS), 'UTF8')), 'hex'),
   'timeline', ('x' || substr(pg_walfile_name(pg_current_wal_insert_lsn()), 1, 8))::bit(32)::int,
   'port', current_setting('port')::int,
@@ -67,4 +71,5 @@ else jsonb_build_object(
     (select min('subscription ' || subname) from pg_subscription where subenabled and subsynccommit !~* '^(on|true|yes|1|remote_apply)$')),
   'unloadedFile', (select min(f) from (select sourcefile from pg_file_settings union values (current_setting('hba_file')), (current_setting('ident_file'))) files (f)
     where (pg_stat_file(f, true)).modification > pg_conf_load_time())) end)::text
-from pg_control_system()
+from pg_control_system(),
+  (select case when not pg_is_in_recovery() then (pg_current_wal_flush_lsn() - '0/0')::bigint end offset 0) wal (flushed)

@@ -1,4 +1,5 @@
 // Turns the output of report.sh into a member's report.
+import type { LogMark } from '../../../base/failover.ts';
 import { type Reason, reasons } from '../../../base/reason.ts';
 import type { LeaderReport, ServerReport, StandbyReport } from '../../standby-driver.ts';
 import { parseStandbyNames } from '../replication.ts';
@@ -14,7 +15,9 @@ interface CommonRow {
 }
 
 type LeaderRow = CommonRow &
-  Omit<LeaderReport, 'directory' | 'obstacle' | 'waitsFor' | 'ownWait'> & {
+  Omit<LeaderReport, 'directory' | 'obstacle' | 'waitsFor' | 'ownWait' | 'digest' | 'rewrittenBefore'> & {
+    /** Of the WAL before its position, and before that of the mark. */
+    readonly digests: readonly [string | null, string | null];
     readonly standbyNames: string;
     /** What a reload or a restart would make of `standbyNames`. */
     readonly nextStandbyNames: string;
@@ -103,7 +106,12 @@ function standbyObstacle({ hasSource, hasPassword, commandLine, isDelayed }: Sta
   return isDelayed ? why.PostgresReplayDelayed({}) : null;
 }
 
-export function reportFrom(printed: string): ServerReport {
+function rewrittenBefore({ identity, timeline, digests }: LeaderRow, mark: LogMark | undefined): number | null {
+  const isSameLog = mark?.identity === identity && mark.timeline === timeline;
+  return isSameLog && (digests[1] ?? mark.digest) !== mark.digest ? mark.position : null;
+}
+
+export function reportFrom(printed: string, mark?: LogMark): ServerReport {
   const [directory = '', json = '', status = '', space = '', ...links] = printed.split('\n');
   const row: LeaderRow | StandbyRow = JSON.parse(json);
   const outside = pathOutsideVolume(directory, row.mounts, links);
@@ -112,6 +120,8 @@ export function reportFrom(printed: string): ServerReport {
       ...row,
       directory,
       obstacle: commonObstacle(row, outside, 'synchronous_standby_names') ?? leaderObstacle(row),
+      digest: row.digests[0],
+      rewrittenBefore: rewrittenBefore(row, mark),
       waitsFor: row.standbyNames.startsWith(OUR_WAIT) ? parseStandbyNames(row.standbyNames).names : [],
       ownWait: parseStandbyNames(row.ownStandbyNames).names.filter((name) => name !== '*'),
     };
