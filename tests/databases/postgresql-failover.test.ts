@@ -180,7 +180,8 @@ describe.skipIf(!PROGRAM || !existsSync(PROGRAM))('PostgreSQL failover', () => {
     await attach(standby, 1, A);
     await standby.until('pg_last_wal_receive_lsn() - pg_last_wal_replay_lsn() > 65536');
     expect(await hasDiverged(), 'after it has fetched the log over its own').toBe(true);
-    expect(await standby.report()).toMatchObject({ isOverwritten: false, hasUnreplayedLog: true });
+    await until('its replay has stopped', async () => (await standby.report()).hasUnreplayedLog);
+    expect(await standby.report()).toMatchObject({ isOverwritten: false });
     await driver.markOverwritten(standby.exec, { term: 1 });
     expect(await standby.report()).toMatchObject({ isOverwritten: true });
   });
@@ -244,6 +245,7 @@ describe.skipIf(!PROGRAM || !existsSync(PROGRAM))('PostgreSQL failover', () => {
     await standby.until('pg_last_wal_receive_lsn() > pg_last_wal_replay_lsn()');
     await leader.sql('insert into numbers values (2)');
     expect(await driver.prove(leader.exec, { term: 1, names: [A] })).toBe(false);
+    expect(await standby.report(), 'its replay is only slow').toMatchObject({ hasUnreplayedLog: false });
   });
 
   it('drops the mark of an overwritten log once the standby replays again', async () => {

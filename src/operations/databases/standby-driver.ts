@@ -64,7 +64,7 @@ export interface StandbyReport extends CommonReport {
   readonly isStreaming: boolean;
   /** At each connection, it replaces its log from this position on with its source's. */
   readonly resumesAt: number;
-  /** Apart from an incomplete last record. */
+  /** Its replay has stopped before the end of its log, and not at an incomplete last record. */
   readonly hasUnreplayedLog: boolean;
   /** It has replayed nothing since `markOverwritten`. */
   readonly isOverwritten: boolean;

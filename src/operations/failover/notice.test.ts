@@ -39,6 +39,8 @@ it.each([
     'behind 1',
     { ...survey(leader({ position: 200 })), hasDiverged: true },
   ],
+  ['it has rewritten log that its standbys have', 'behind 0', survey(leader({ rewrittenBefore: 100 }))],
+  ['its standbys lack that log too', 'never', survey(leader({ position: 200, rewrittenBefore: 101 }))],
   ['it runs on a deposed volume', 'behind 1', survey(leader({ timeline: 1, position: 200 }))],
   [
     'it starts, and the operator is cut off from it',

@@ -209,14 +209,16 @@ export class Standbys extends Database {
     if (action === 'come-back-empty' || data === null) volume.data = null;
     else {
       const acknowledged = data.rows.indexOf(this.historyOf(data).acknowledged.at(-1)) + 1;
-      const taken = data.rows.splice(isWithinSegment ? resumesAt(data) : -ROLLED_BACK);
+      const taken = data.rows.splice(
+        isWithinSegment && acknowledged > resumesAt(data) ? resumesAt(data) : -ROLLED_BACK,
+      );
       const isStandby = name !== 'db-0' && data.isStandby;
       if (isStandby && !data.isDetached) for (const write of taken) this.#takenFromStandbys.add(write);
       // The settings are on the same volume, and a standby gets no log after it has been detached.
       data.isDetached = false;
       if (action === 'restore-snapshot')
         Object.assign(data, { waitsFor: [], term: 0, name: null, settings: null, wasArmed: false });
-      if (!isStandby && taken.length > 0) {
+      if (!isStandby) {
         this.#beginHistory(data, true);
         const lacksReported = this.reportedPosition > data.rows.length && this.reportedPosition <= acknowledged;
         Object.assign(this.historyOf(data), { lacksReported });

@@ -175,7 +175,8 @@ class Failovers extends Sequence {
   #needsChoice() {
     const { data } = this.database.leader ?? {};
     const history = data && this.database.historyOf(data);
-    const wasLostUnchecked = history?.ranUnchecked && this.steps.some(({ action }) => action in LOSSES);
+    const losses = this.steps.filter(({ action }) => action in LOSSES);
+    const wasLostUnchecked = losses.some(({ member }) => member === 0 || history?.ranUnchecked);
     const mayHaveServed = history?.acknowledged.length > 0 || this.database.strayStarts > 1 || wasLostUnchecked;
     return history?.isStray && (mayHaveServed || this.#hasReachedStandbys()) && data.waitsFor.includes(NO_STANDBY);
   }
@@ -194,7 +195,7 @@ class Failovers extends Sequence {
     const isRollback = ({ action, member }) => ['roll-disk-back', 'restore-snapshot'].includes(action) && member === 0;
     const isBlinding = ({ action }) => ['kill-operator', 'lose-api', 'hide-kubelet'].includes(action);
     const isPlain = steps.some(isRollback) && steps.every((step) => isRollback(step) || isBlinding(step));
-    if (!isPlain || !this.#isServing()) return false;
+    if (!isPlain || !this.#isServing() || database.promotions > 0) return false;
     const { isStray, lacksReported } = database.historyOf(database.leader.data);
     const isRemembered = lacksReported && steps.every(({ action }) => action !== 'kill-operator');
     return isStray && (isRemembered || !steps.some(({ isWithinSegment }) => isWithinSegment));
@@ -259,7 +260,8 @@ class Failovers extends Sequence {
   async end() {
     const { scene, database, oracle, steps } = this;
     await this.#untilFaultsEnd();
-    if (this.isDamaged) await scene.until(() => this.#needsChoice() || this.#whyUnsettled() === null, OUTAGE_MS);
+    const isOver = () => !this.#isUnnoticed() && (this.#needsChoice() || this.#whyUnsettled() === null);
+    if (this.isDamaged) await scene.until(isOver, OUTAGE_MS);
     if (this.#isUnnoticed()) oracle.fail('lost-commit', 'the leader serves on an older volume beside its standbys');
     if (this.#needsChoice() || this.#hasLostSuccessor()) await scene.pass(5000).then(() => this.#force());
     // The operator has to finish a promotion alone. Any other command waits for its user.

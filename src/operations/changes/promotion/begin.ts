@@ -130,7 +130,15 @@ export function candidatesFor(order: Order): readonly string[] {
 async function choose(run: Run, order: Order, promotion: Promotion, detached: readonly Detached[]) {
   const { database, survey, isPlanned } = order;
   const candidates = candidatesFor(order);
-  const chosen = chooseSuccessor(detached, candidates);
+  // A forced promotion also detaches the other standbys. One that cannot lead and acknowledged nothing is no obstacle.
+  const contenders = [
+    ...candidatesFor({ ...order, to: undefined }),
+    ...order.record.standbys.map((each) => each.member),
+  ];
+  const chosen = chooseSuccessor(
+    detached.filter((each) => contenders.includes(each.member)),
+    candidates,
+  );
   if (chosen === undefined)
     throw new OperationError(`another standby has more of the log than ${listed(candidates)}, and cannot take over`);
   const { member, position } = chosen;

@@ -16,8 +16,9 @@ select current_setting('data_directory') || E'\n' || (jsonb_build_object(
   'position', greatest(pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn()) - '0/0',
   'isOverwritten', coalesce(pg_read_file('pgsql_tmp.overwritten', 0, 64, true) = replayed || E'\n', false),
   -- A source that is lost within a record has sent it up to the end of a page. Few records are longer than eight pages.
-  'hasUnreplayedLog', coalesce((select received > replayed and ((received - '0/0') % wal_block_size > 0 or received - replayed > 8 * wal_block_size)
-    from pg_control_init(), pg_last_wal_receive_lsn() received), false),
+  'hasUnreplayedLog', coalesce((select received - pg_last_wal_replay_lsn() > case (received - '0/0') % wal_block_size when 0 then 8 * wal_block_size else 0 end
+    from pg_control_init(), pg_last_wal_receive_lsn() received
+    where exists (select from pg_stat_activity where wait_event = 'RecoveryRetrieveRetryInterval')), false),
   'resumesAt', (select replayed - '0/0' - (replayed - '0/0') % bytes_per_wal_segment from pg_control_init()),
   'settings', encode(sha256(pg_read_binary_file('perdure-leader-settings', 0, 16777216, true)), 'hex'),
   'name', name,

@@ -4,6 +4,7 @@ import { reportFrom } from './report.ts';
 const LEADER = {
   role: 'leader',
   version: 180001,
+  identity: 'ours',
   digests: [null, null],
   fsync: true,
   commandLine: [],
