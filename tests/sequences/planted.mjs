@@ -307,6 +307,16 @@ export const PLANTED = {
     after('failsOver', '(come-back-empty|restore-snapshot|lose-volume)'),
     ['failover/lost-data.ts', '&& leader.hasCommitted', '&& false'],
   ),
+  'unseen-start': bug(
+    'a failover discards the writes of a leader that lost its data, and was lost before it was Ready',
+    after('failsOver', 'hasLateProbe":true', 'kill-operator'),
+    ['failover/lost-data.ts', 'survey.clearance === undefined ||', ''],
+  ),
+  'unmarked-log': bug(
+    'a rollback within one segment goes unnoticed once the standbys have fetched that segment again',
+    after('failsOver', 'isWithinSegment":true'),
+    ['failover/lost-data.ts', 'leader.rewrittenBefore ??', ''],
+  ),
   'only-successor': bug('a promotion waits for ever for a successor that is lost', after('failsOver', '1000000000'), [
     'changes/promotion/finish.ts',
     'const PATIENCE_MS = 10_000',
