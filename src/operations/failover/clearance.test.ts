@@ -31,6 +31,8 @@ it.each([
   ['is empty, and lost before it is silenced', false, [checked, seen(EMPTY, 1), seen('unreachable', 1)]],
   ['is empty, and restarts before it is silenced', false, [checked, seen(EMPTY, 1), seen('failed', 2)]],
   ['is empty, and lost once silenced', true, [seen({ ...EMPTY, waitsFor: [NO_STANDBY] }, 1), seen('unreachable', 1)]],
+  ['is seen empty before its restart is reported', true, [checked, seen(EMPTY, 0), seen(EMPTY, 1)]],
+  ['is seen empty, and lost before that is reported', false, [checked, seen(EMPTY, 0), seen('unreachable', 0)]],
   ['has a new pod that has not started', true, [pending]],
   ['has a new pod, and ran unseen in an earlier one', false, [{ ...pending, ranInEarlierPod: true }]],
 ])('a leader that %s is known not to have served unseen: %s', (_, isCleared, surveys) => {

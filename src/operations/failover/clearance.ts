@@ -26,13 +26,16 @@ export function clearanceAfter(
 ): Clearance | undefined {
   const { pod, report, silence } = survey.leader;
   const previous = earlier !== undefined && now - earlier.at <= LONGEST_GAP_MS ? earlier : undefined;
-  const container = `${pod?.uid}/${pod?.restarts}`;
+  const hasLostData = troubleOfData(survey, record) !== undefined;
+  // The checked container had its data, so the kubelet has yet to report a restart.
+  const restarts = pod && Math.max(pod.restarts, hasLostData ? firstUnchecked(pod, record) : 0);
+  const container = `${pod?.uid}/${restarts}`;
   const isSameContainer = previous?.container === container;
   const uncheckedStarts = pod?.hasStarted ? pod.restarts + 1 - firstUnchecked(pod, record) : 0;
   const remembered = isSameContainer ? previous.isHarmless : undefined;
   const isHarmless = isHarmlessIn(survey, record, uncheckedStarts > 0) ?? remembered;
   const clearance = { at: now, container, isHarmless };
-  if (report !== undefined && troubleOfData(survey, record) === undefined) return clearance;
+  if (report !== undefined && !hasLostData) return clearance;
   const hasEarlierStart = uncheckedStarts > 1 || survey.ranInEarlierPod;
   if (previous === undefined ? hasEarlierStart : !isSameContainer && previous.isHarmless === false) return undefined;
   const canBeAsked = report !== undefined || survey.startsEmpty !== undefined;

@@ -2,6 +2,8 @@
 // name, which goes on resolving to a former pod for a while. Every server that leads as db-0 takes writes from a client
 // beside it, even if it has been deposed. With `setsRoles`, the entrypoint makes each pod's data fit its role.
 // A `history` is one line of commits. A restore begins another, although it keeps the database's identity.
+import { rfc3339 } from '../../../src/base/time.ts';
+import { EVENTS } from '../../../src/client/resources.ts';
 import { NO_STANDBY } from '../../../src/operations/databases/standby-driver.ts';
 import { Database, isMember, versionOf } from '../database.ts';
 
@@ -145,6 +147,18 @@ export class Standbys extends Database {
     this.strayStarts = this.historyOf(data).isStray ? this.strayStarts + 1 : 0;
   }
 
+  /** The simulated kubelets record no events. */
+  #recordStart({ metadata: { name, namespace, uid } }) {
+    const { client, clock } = this.world;
+    const event = {
+      metadata: { generateName: `${name}.` },
+      involvedObject: { kind: 'Pod', name, namespace, uid },
+      reason: 'Started',
+      lastTimestamp: rfc3339(clock.now()),
+    };
+    void client.create({ ...EVENTS, namespace }, event);
+  }
+
   #started({ pod: name, podUid: uid }) {
     const pod = this.podOf(name, uid);
     const volume = this.volumeOf(pod, 'data');
@@ -179,6 +193,7 @@ export class Standbys extends Database {
       this.oracle.fail('deposed-serves', `${name} serves a deposed volume that may have other writes`);
     if (!isFirst) return;
     this.#startLeader(data);
+    if (!this.cutOff.has(server.node)) this.#recordStart(pod);
     this.#formerLeader = { server: this.lastLeader, until: now + DNS_MS };
     this.lastLeader = server;
   }

@@ -132,7 +132,7 @@ function damagedLeader(random) {
     member: 0,
   };
   const next = {
-    action: random.pick(['restart', 'power-off', 'cut-off', 'drain']),
+    action: random.pick(['restart', 'power-off', 'cut-off', 'displace']),
     member: 0,
     forMs: random.pick([1000, LONG_MS]),
     afterMs: random.pick([7000, 12_000]),

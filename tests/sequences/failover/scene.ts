@@ -115,11 +115,12 @@ export class FailoverScene extends Scene {
     await attempt(client.delete(here(PODS), name));
   }
 
+  #cordon = (node, unschedulable) => this.world.client.patch(NODES, node, 'merge', { spec: { unschedulable } });
+
   /** Retries its evictions as kubectl does, and then gives the node back. */
   async #drain(node, ms) {
     const { client, history } = this.world;
-    const cordon = (unschedulable) => client.patch(NODES, node, 'merge', { spec: { unschedulable } });
-    await cordon(true);
+    await this.#cordon(node, true);
     for (let waited = 0; waited < ms; waited += 5000) {
       for (const { metadata, spec } of [...history.all('core/pods').values()])
         if (spec.nodeName === node && isMember(metadata.name)) {
@@ -128,7 +129,15 @@ export class FailoverScene extends Scene {
         }
       await this.pass(5000);
     }
-    await cordon(false);
+    await this.#cordon(node, false);
+  }
+
+  /** Deletes a pod, and keeps the next one from its node for a while. */
+  async #displace(name, node, ms) {
+    await this.#cordon(node, true);
+    await attempt(this.world.client.delete(here(PODS), name));
+    await this.pass(ms);
+    await this.#cordon(node, false);
   }
 
   #killOperator(ms) {
@@ -190,6 +199,7 @@ export class FailoverScene extends Scene {
       restart: () => attempt(world.client.delete(here(PODS), name)),
       apply: () => attempt(world.client.patch(here(STATEFUL_SETS), 'db', 'merge', rollout)),
       drain: () => node && this.lasting.push(this.#drain(node, forMs)),
+      displace: () => node && this.lasting.push(this.#displace(name, node, forMs)),
       scale: () => this.#scale(2 + (member % 3)),
       toggle: () => this.policy && this.setFailover(!this.wantsFailover),
       'delete-policy': () => {
