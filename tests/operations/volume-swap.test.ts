@@ -440,6 +440,18 @@ it('leaves a cordoned node', async () => {
   expect(await inService()).toEqual(SAVED);
 });
 
+it('names no kept volumes and no safety copy if the claims had lost their volumes', async () => {
+  await install();
+  await cluster.client.patch(here(STATEFUL_SETS), 'db', 'merge', { spec: { replicas: 0 } });
+  for (const { spec } of await list(CLAIMS)) {
+    await cluster.client.delete(VOLUMES, spec.volumeName);
+    await cluster.client.patch(VOLUMES, spec.volumeName, 'merge', { metadata: { finalizers: null } });
+  }
+  await cluster.advance(20_000);
+  const result = await run(restore, { ...inPlace(), safetyCopy: true });
+  expect([result.keptVolumes, result.safetyCopy, await inService()]).toEqual([undefined, undefined, SAVED]);
+});
+
 it('keeps the volume of a claim that was being deleted', async () => {
   await install();
   await cluster.client.delete(here(CLAIMS), 'data-db-0');

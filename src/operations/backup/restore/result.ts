@@ -171,7 +171,7 @@ export function resultOf(run: Run): RestoreResult {
     logPieces,
     checks: found.checks,
     ...(safetyCopy && safetyCopy !== stored.address && { safetyCopy }),
-    ...(swap && { keptVolumes: `${set.metadata.name}-${swap.kept}` }),
+    ...(swap && !found.hasKeptNothing && { keptVolumes: `${set.metadata.name}-${swap.kept}` }),
     ...summaryOf({
       backup,
       at,

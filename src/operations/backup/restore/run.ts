@@ -79,6 +79,8 @@ export interface Run extends Pick<Recorded, 'adaptPod'> {
     stopped?: { readonly scaled: StatefulSet | null; startAgain(why: string): (error: unknown) => Promise<never> };
     /** Those of the replaced database. */
     logins?: Logins | undefined;
+    /** The claims that a swap has replaced had no volumes, or had lost them. */
+    hasKeptNothing?: boolean;
     member?: string;
     received?: number | null;
     commit?: MemberFacts['commit'];

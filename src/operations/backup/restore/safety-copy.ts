@@ -263,6 +263,7 @@ export async function saveKeptVolumes(run: Run): Promise<void> {
     if (safetyCopy !== undefined && safetyCopy !== kept.memoryCopy) return recordSafetyCopy(run, kept, safetyCopy);
     const { workload, workloadUid: uid, bindings, id, leaderRecords, createdAt } = kept;
     const names = bindings.flatMap(({ claim, volume }) => (volume === undefined ? [] : nameOf(claim)));
+    if (names.length === 0) return context.note('the replaced claims had no volumes, so there are no files to save');
     const set = typed({ ...workload, metadata: { ...workload.metadata, ...(uid && { uid }) } });
     const claims = new Map(names.map((name) => [parkedName(name, id), name]));
     const files = await saveFiles(run, set, names, {

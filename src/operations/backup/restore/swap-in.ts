@@ -12,7 +12,7 @@ import { deleteTemporary, discardStaged } from '../../custody/swap/staged.ts';
 import { recordOutgoing, swapVolumes } from '../../custody/swap/swap.ts';
 import { whyCannotSave } from '../../custody/swap/volatile-data.ts';
 import type { Swap, WorkloadSet } from '../../custody/volume-sets/set.ts';
-import { commandFor, NO_BACKUPS, parkedName, unfinishedSwap } from '../../custody/volume-sets/set.ts';
+import { commandFor, NO_BACKUPS, parkedName, unfinishedSwap, volumeNames } from '../../custody/volume-sets/set.ts';
 import { createSet, finishSwap, setsIn } from '../../custody/volume-sets/store.ts';
 import { nameOf } from '../../workload/objects.ts';
 import { claimIn, podsIn } from '../../workload/pods/claims.ts';
@@ -78,6 +78,7 @@ export async function swapIn(run: Run): Promise<void> {
     ? await recordSwap(run)
     : unfinishedSwap(await setsIn(context, target.namespace), nameOf(target.set));
   if (swap === undefined) return;
+  run.found.hasKeptNothing = volumeNames(swap.outgoing).length === 0;
   context.signal.throwIfAborted();
   context.report({
     kind: 'waiting',
