@@ -77,6 +77,15 @@ describe.skipIf(!canRun || !hasPostgres)('a single server with failover', { time
     expect((await db.kube.json(['get', 'datapolicy', 'copy'])).spec.failover).toBeUndefined();
   });
 
+  it('replaces a leader that keeps crashing on a damaged volume', async () => {
+    const { timeline } = (await db.status()).failover;
+    const damage = 'cd "$PGDATA"; truncate -s 8 global/pg_control; kill -QUIT "$(head -n 1 postmaster.pid)"';
+    // The command ends with the container.
+    await succeeds(db.kube.ok(['exec', 'db-0', '--', 'sh', '-ec', damage]));
+    await until('it has failed over', async () => (await db.status()).failover.timeline > timeline);
+    await db.settled();
+  });
+
   /** As an application that creates its tables when it starts, and tries again if it cannot connect. */
   const writeAsOwner = (n: number) => {
     const query = `create table if not exists notes (n int); insert into notes values (${n})`;
