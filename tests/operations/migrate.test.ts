@@ -63,6 +63,14 @@ it('refuses in a dry run an image that cannot read the data', () =>
     expect(output).toMatch(/cannot read the data of version 16/);
   }));
 
+it('says that a command in the new server was killed', () =>
+  withRelease({}, async ({ scene, there }) => {
+    const exec = scene.containers.exec.bind(scene.containers);
+    scene.containers.exec = (request, ...rest) =>
+      request.pod.endsWith('-upgrade') ? Promise.reject(new Error('exit code 137')) : exec(request, ...rest);
+    expect((await there()).output).toMatch(/exit code 137.*The command was killed.*memory limit/s);
+  }));
+
 it('writes nothing in a dry run of the way back, or of the release', () =>
   withRelease({}, async ({ scene, run, there }) => {
     const [name] = (await there()).result.keptVolumes;

@@ -2,10 +2,8 @@
 import { parseTime } from '../../base/time.ts';
 import { EVENTS } from '../../client/resources.ts';
 import { type Context, pause } from '../base/context.ts';
-import { isUnreachable, ZONE_LABEL } from '../base/facts/node-facts.ts';
-import { conditionOf, containersOf, isReady, revisionLabel } from '../base/facts/pod-facts.ts';
 import type { FailoverStatus, LogMark } from '../base/failover.ts';
-import type { ContainerStatus, Event, Pod } from '../base/observed.ts';
+import type { Event } from '../base/observed.ts';
 import { shortened } from '../base/text.ts';
 import type { Question, ServerReport } from '../databases/standby-driver.ts';
 import { MemberTimeout, type MemberTransport } from '../members/transport.ts';
@@ -15,12 +13,12 @@ import { execIn, memberNamed, type PlacedMember, type Replicated } from './datab
 import { firstUnchecked, isSilenced, mayBeOverwritten, troubleOfData } from './lost-data.ts';
 import { pathInClaim, whyCannotSucceed } from './placement.ts';
 import { unfit } from './reasons.ts';
+import { seenPod } from './seen-pod.ts';
 import {
   type Clearance,
   leaderReportIn,
   recordedIn,
   type SeenMember,
-  type SeenPod,
   type Silence,
   type Survey,
   standbyReportOf,
@@ -72,45 +70,6 @@ export function ask(
   question?: Question,
 ): Query<ServerReport> {
   return started(database.driver.report(execIn(context, transport, database, member, REPORT_MS), question));
-}
-
-function stateOf({ pod, container }: PlacedMember, now: number): SeenPod['state'] {
-  if (parseTime(pod!.metadata.deletionTimestamp) > now) return 'stopping';
-  if (conditionOf(pod!, 'PodScheduled')?.reason === 'Unschedulable') return 'unschedulable';
-  const { status } = containersOf(pod!).find((each) => each.spec.name === container?.name) ?? {};
-  return status?.state?.running === undefined ? 'starting' : 'running';
-}
-
-/** A pod's status has its last two containers, and the time at which it stopped being Ready. */
-function lastReadyStart(pod: Pod, status: ContainerStatus | undefined): number | undefined {
-  const { state, lastState, restartCount = 0 } = status ?? {};
-  const readyUntil = isReady(pod) ? Number.POSITIVE_INFINITY : parseTime(conditionOf(pod, 'Ready')?.lastTransitionTime);
-  const newestFirst = [state?.running ?? state?.terminated, lastState?.terminated].flatMap((each) => each ?? []);
-  // A container that could not be started has a start time in 1970.
-  const wasReady = (at: number): boolean => at >= parseTime(pod.status.startTime) && at < readyUntil;
-  const age = newestFirst.map(({ startedAt }) => parseTime(startedAt)).findIndex(wasReady);
-  return age < 0 ? undefined : restartCount - age;
-}
-
-function seenPod(member: PlacedMember, now: number): SeenPod | null {
-  const { pod, node, container } = member;
-  if (pod === null) return null;
-  const status = pod.status.containerStatuses?.find(({ name }) => name === container?.name);
-  return {
-    uid: pod.metadata.uid ?? '',
-    revision: revisionLabel(pod),
-    node: pod.spec.nodeName,
-    zone: node?.metadata.labels?.[ZONE_LABEL],
-    address: pod.status.podIP,
-    state: stateOf(member, now),
-    restarts: status?.restartCount ?? 0,
-    hasStarted: (status?.state?.running ?? status?.state?.terminated ?? status?.lastState?.terminated) !== undefined,
-    startedAt: parseTime(pod.status.startTime),
-    isReady: isReady(pod),
-    lastReadyStart: lastReadyStart(pod, status),
-    hasReadinessProbe: container?.readinessProbe !== undefined,
-    isNodeLost: node !== null && isUnreachable(node),
-  };
 }
 
 const hasReport = (answer: Answer | undefined): answer is ServerReport =>

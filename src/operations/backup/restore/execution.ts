@@ -9,6 +9,7 @@ import { deleteOwn } from '../../custody/effects.ts';
 import { Journal } from '../../custody/journal.ts';
 import { returnReplicaSets, warnOfStoppedReplicas } from '../../custody/swap/replica-sets.ts';
 import { isOfMover } from '../../movers/mover.ts';
+import { explainKill } from '../../workload/pods/killed.ts';
 import { STALL_MS, watchingHelpers } from '../../workload/pods/stall-watch.ts';
 import { isDeployment, resourceOf } from '../../workload/workload.ts';
 import { DURABLE_WRITE } from '../proof/durable-write.ts';
@@ -16,7 +17,6 @@ import { Records } from '../records.ts';
 import type { StoredBackup } from '../stored.ts';
 import { CheckFailed } from './check-failed.ts';
 import { LOG_CONTENTS } from './checks.ts';
-import { explainKill } from './killed.ts';
 import { MODES } from './mode.ts';
 import { checkStillStopped } from './overwrite.ts';
 import { journalKey, type Plan } from './plan.ts';
@@ -120,7 +120,8 @@ export class Execution {
         if (step.judgesBackup && !context.signal.aborted && !isOfPlace(error))
           this.suspect = this.#run.pieces.length > 0 && isOfLog(step, error) ? 'log' : 'backup';
         context.signal.throwIfAborted();
-        await explainKill(context, this.#run.target.set.metadata, error);
+        const { namespace, set } = this.#run.target;
+        await explainKill(context, namespace, (pod) => pod.startsWith(`${set.metadata.name}-`), error);
         throw error;
       });
       if (step === this.#plan.loading.at(-1)) await journal.save({ phase: 'prepared', checks: [...found.checks] });

@@ -12,6 +12,7 @@ import { accepts, refuseUnlessAccepted } from '../../custody/risks.ts';
 import type { MigrationSet } from '../../custody/volume-sets/set.ts';
 import { setName } from '../../custody/volume-sets/set.ts';
 import { setsIn } from '../../custody/volume-sets/store.ts';
+import { explainKill } from '../../workload/pods/killed.ts';
 import { isDeployment, referenceTo } from '../../workload/workload.ts';
 import type { ChangePlan } from '../change.ts';
 import { refuse, type Step } from '../change.ts';
@@ -119,7 +120,11 @@ async function approve({ run, source, found }: Migration, rehearsal: Rehearsal, 
 async function cutOver({ run, source, method, found }: Migration): Promise<void> {
   const { context, options } = run;
   if (rehearses(options)) await forgetBackup(run);
-  const { pauseSeconds, description, notes } = await method.run(run);
+  const { pauseSeconds, description, notes } = await method.run(run).catch(async (error: unknown) => {
+    const isHelper = (pod: string): boolean => run.journal.state.created.some(({ name }) => name === pod);
+    await explainKill(context, options.namespace, isHelper, error);
+    throw error;
+  });
   const differences = differencesOf(source.description.setting, description.setting);
   const harmful = accepts(options, 'changed-settings')
     ? []

@@ -14,7 +14,8 @@ it.each([
   const error = new Error(message);
   await explainKill(
     { client: { list: async ({ resource }) => ({ items: objects[resource] }) } },
-    { name: 'db' },
+    'shop',
+    (pod) => pod === 'db-0',
     error,
   );
   expect(error.message).toMatch(expected);

@@ -1,10 +1,10 @@
-// Explains why a command in a restored pod was killed. A failed restore deletes its pods, so the user cannot look later.
+// Explains why a command in a pod was killed. A failed restore or migration deletes its pods, so the user cannot look later.
 
 import { EVENTS, PODS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import type { Context } from '../../base/context.ts';
 import type { Pod } from '../../base/observed.ts';
-import { whyCannotStop } from '../../workload/pods/dead-nodes.ts';
+import { whyCannotStop } from './dead-nodes.ts';
 
 /** Matches the error of a command that received SIGKILL or SIGTERM. */
 const KILLED = /(exit code|exited with status) (137|143)\b/;
@@ -19,23 +19,21 @@ function causesOf({ metadata, status }: Pod, events: readonly KubeObject[]): rea
   return [...ofProbes, ...ofMemory].map((cause) => `pod/${metadata.name}: ${cause}`);
 }
 
-/** If `error` says that a command was killed, adds what is known about the pods of `workload` to its message. */
+/** If `error` says that a command was killed, adds what is known about the chosen pods to its message. */
 export async function explainKill(
   context: Context,
-  workload: { readonly namespace?: string | undefined; readonly name?: string | undefined },
+  namespace: string,
+  isChosen: (pod: string) => boolean,
   error: unknown,
 ): Promise<void> {
   if (!(error instanceof Error) || !KILLED.test(error.message)) return;
-  const { namespace = '', name } = workload;
   // These only add to the error.
   const [pods, events] = await Promise.all(
     [PODS, EVENTS].map((resource) =>
       context.client.list<KubeObject>({ ...resource, namespace }).catch(() => undefined),
     ),
   );
-  const own = (pods?.items ?? []).filter(({ metadata }) =>
-    metadata.name?.startsWith(`${name}-`),
-  ) as unknown as readonly Pod[];
+  const own = (pods?.items ?? []).filter(({ metadata }) => isChosen(metadata.name ?? '')) as unknown as readonly Pod[];
   const causes = own.flatMap((pod) => causesOf(pod, events?.items ?? []));
   // A node that cannot be read is not named.
   const ofNode = causes.length === 0 && (await whyCannotStop(context, own).catch(() => undefined));
