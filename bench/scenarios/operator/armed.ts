@@ -55,6 +55,7 @@ export function failoverReportOf(pod: string, directory: string, position: numbe
     role: 'leader',
     timeline: 1,
     port: PORT,
+    digests: ['0'.repeat(64), '0'.repeat(64)],
     ownStandbyNames: '',
     standbyNames: `ANY 1 (${names.join()})`,
     nextStandbyNames: `ANY 1 (${names.join()})`,
