@@ -102,12 +102,12 @@ describe.skipIf(!PROGRAM || !existsSync(PROGRAM))('PostgreSQL failover', () => {
     const { identity, directory, createdAt: since } = await leader.report();
     leader.stop();
     const startsEmpty = (changes) => driver.startsEmpty(leader.exec, { identity, directory, since, ...changes });
-    expect(await startsEmpty({ identity: '1', since: since + 1000 }), 'one from an earlier pod').toBe(false);
+    expect(await startsEmpty({ identity: '1', since: since + 1000 }), 'one from an earlier pod').toBeUndefined();
     expect(await startsEmpty({})).toBe(false);
     expect(await startsEmpty({ identity: '1' })).toBe(true);
     expect(await startsEmpty({ directory: `${directory}/none` })).toBe(true);
     leader.shell('rm "$PGDATA/global/pg_control" && mkdir "$PGDATA/global/pg_control"');
-    expect(await startsEmpty({})).toBe(false);
+    expect(await startsEmpty({}), 'an unreadable control file').toBeUndefined();
   });
 
   it('silences a server, and tells the commits that it has acknowledged from those that wait', async () => {
@@ -211,7 +211,8 @@ describe.skipIf(!PROGRAM || !existsSync(PROGRAM))('PostgreSQL failover', () => {
     await leader.sql('set synchronous_commit = local', insert, insert);
     expect(await rewrittenBefore(earlier)).toBe(earlier.position);
     expect(await rewrittenBefore({ ...earlier, timeline: 2 })).toBeNull();
-    expect(await rewrittenBefore({ ...earlier, position: 2 ** 40 }), 'its segment is missing').toBeNull();
+    expect(await rewrittenBefore({ ...earlier, position: 2 ** 40 }), 'a segment that it lacks').toBe(2 ** 40);
+    expect(await rewrittenBefore({ ...earlier, position: 100 }), 'a segment that it has removed').toBeNull();
   });
 
   it('notices a rollback although both logs end at the same switch of segments', async () => {

@@ -99,11 +99,14 @@ export interface Question {
 export interface StandbyDriver {
   /** Changes nothing. */
   report(exec: Exec, question?: Question): Promise<ServerReport>;
-  /** Whether the directory has no database, or another that was created at or after `since`. It needs no server. */
+  /**
+   * True if the directory has no database, or another that was created at or after `since`. False only if it is seen to
+   * have this one. It needs no server.
+   */
   startsEmpty(
     exec: Exec,
     expected: { readonly directory: string; readonly identity: string; readonly since: number },
-  ): Promise<boolean>;
+  ): Promise<boolean | undefined>;
   /** Whether the leader's log on this timeline is known to differ from what the standby has replayed. It only reads. */
   hasDiverged(leader: Exec, standby: Exec, on: { readonly timeline: number }): Promise<boolean>;
   /** Makes a server's commits wait for `NO_STANDBY`, as soon as it has started. `waitFor` takes that back. */

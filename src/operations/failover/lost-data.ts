@@ -34,7 +34,11 @@ export function troubleOfData(survey: Survey, record: FailoverStatus): 'empty' |
     leader.timeline < record.timeline ||
     (!isStreaming && position > leader.position) ||
     position >= (leader.rewrittenBefore ?? Number.POSITIVE_INFINITY);
-  return leader.timeline <= record.timeline && witnessesIn(survey, record).some(isAhead) ? 'behind' : undefined;
+  const witnesses = witnessesIn(survey, record);
+  const hasLostLog = leader.timeline < record.timeline || leader.rewrittenBefore !== null;
+  // A standby that does not answer may have that log, and the next arming would erase the evidence.
+  const mayBeAhead = hasLostLog && witnesses.length < record.standbys.length;
+  return leader.timeline <= record.timeline && (mayBeAhead || witnesses.some(isAhead)) ? 'behind' : undefined;
 }
 
 /**

@@ -41,6 +41,12 @@ it.each([
   ],
   ['it has rewritten log that its standbys have', 'behind 0', survey(leader({ rewrittenBefore: 100 }))],
   ['its standbys lack that log too', 'never', survey(leader({ position: 200, rewrittenBefore: 101 }))],
+  [
+    'it has rewritten log that a silent standby may have',
+    'behind 0',
+    survey(leader({ position: 200, rewrittenBefore: 101 }), [standby(1), standby(2, 'unreachable')]),
+  ],
+  ['it runs on a deposed volume, and no standby answers', 'behind 1', survey(leader({ timeline: 1 }), both('failed'))],
   ['it runs on a deposed volume', 'behind 1', survey(leader({ timeline: 1, position: 200 }))],
   [
     'it starts, and the operator is cut off from it',

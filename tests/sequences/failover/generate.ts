@@ -137,11 +137,13 @@ function damagedLeader(random) {
     forMs: random.pick([1000, LONG_MS]),
     afterMs: random.pick([7000, 12_000]),
   };
+  const hiddenStandbys = [1, 2, 3].map((member) => ({ action: 'hide-kubelet', member, forMs: 50_000, afterMs: 0 }));
   return random.pick([
     [{ action: 'kill-operator', member: 0, forMs: 20_000, afterMs: 0 }, damage, next],
     [damage],
     [{ ...blind, afterEffects: undefined, afterMs: 0 }, damage],
     [damage, drawAction(random)],
+    [...hiddenStandbys, damage],
   ]);
 }
 

@@ -59,7 +59,7 @@ const STEPS = {
       hasWaitingCommits,
     };
   },
-  startsEmpty: (_, { data }, { identity, since }) => data.id !== identity && data.createdAt >= since,
+  startsEmpty: (_, { data }, { identity, since }) => data.id !== identity && (data.createdAt >= since || null),
   /** A standby that has fetched its last segment again has its source's version of it. */
   readLog(_, { data, refetched }, { since = data.rows.length }) {
     const positions = [since, since - (since % SEGMENT)];
@@ -217,6 +217,7 @@ function useModelDriver(setup) {
   driver.unreplicated = undefined;
   driver.standbys = {
     ...Object.fromEntries(Object.keys(STEPS).map((verb) => [verb, (exec, step) => call(exec, verb, step)])),
+    startsEmpty: async (exec, step) => (await call(exec, 'startsEmpty', step)) ?? undefined,
     copySettings: (_leader, standby, step) => call(standby, 'copySettings', step),
     async hasDiverged(leader, standby) {
       const { position, writes } = await call(standby, 'readLog');

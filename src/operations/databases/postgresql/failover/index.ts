@@ -34,6 +34,7 @@ import wait from './wait.sh?raw' with { type: 'text' };
 /** For a step that has to replay the log or write the changed pages. */
 const SLOW = { timeoutMs: 11 * 60_000 };
 const MAX_SETTINGS_BYTES = 8 * 2 ** 20;
+const IS_EMPTY = new Map(Object.entries({ empty: true, recorded: false }));
 
 /** Without its marker file, an entrypoint would run the chart's init scripts again on a promoted standby's data. */
 const MARKERS = pathsOf(FAMILIES, 'markers').map((name) => `../${name}`);
@@ -72,7 +73,7 @@ export const postgresqlStandbys: StandbyDriver = {
   },
   async startsEmpty(exec, { directory, identity, since }) {
     const printed = await exec(shell([startsEmpty], directory, identity, String(Math.floor(since / 1000))));
-    return printed.trim() === 'empty';
+    return IS_EMPTY.get(printed.trim());
   },
   hasDiverged,
   async silence(exec, { term, directory }) {

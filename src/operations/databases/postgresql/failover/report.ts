@@ -106,9 +106,12 @@ function standbyObstacle({ hasSource, hasPassword, commandLine, isDelayed }: Sta
   return isDelayed ? why.PostgresReplayDelayed({}) : null;
 }
 
-function rewrittenBefore({ identity, timeline, digests }: LeaderRow, mark: LogMark | undefined): number | null {
-  const isSameLog = mark?.identity === identity && mark.timeline === timeline;
-  return isSameLog && (digests[1] ?? mark.digest) !== mark.digest ? mark.position : null;
+function rewrittenBefore(row: LeaderRow, mark: LogMark | undefined): number | null {
+  if (mark?.identity !== row.identity || mark.timeline !== row.timeline) return null;
+  // A checkpoint removes old segments. Only the standbys' logs can then show a rollback.
+  const [, digest] = row.digests;
+  const differs = digest !== null && digest !== mark.digest;
+  return differs || row.position < mark.position ? mark.position : null;
 }
 
 export function reportFrom(printed: string, mark?: LogMark): ServerReport {
