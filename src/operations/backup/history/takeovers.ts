@@ -1,7 +1,7 @@
 // Each history has one writer. A recovery records in the store that it has taken over from its source, which then backs
 // up no more and wins no restore. A record is never rewritten, and all of it is in its name, so one listing reads all.
 
-import { rfc3339 } from '../../../base/time.ts';
+import { parseTime, rfc3339 } from '../../../base/time.ts';
 import { OperationError } from '../../base/context.ts';
 import { unlessDenied } from '../access.ts';
 import { backupsIn } from '../catalog.ts';
@@ -32,7 +32,7 @@ export async function takeoversIn(store: BackupStore, statefulSet: string): Prom
     const [, generation, from, by, seconds] = REST.exec(name.slice(prefix.length)) ?? [];
     return from && by ? { generation: Number(generation), from, by, time: rfc3339(Number(seconds) * 1000) } : [];
   });
-  return all.sort((a, b) => a.generation - b.generation);
+  return settled(all);
 }
 
 /** The takeover by which this workload lost its history, unless it has taken it back. */
@@ -47,6 +47,27 @@ function withRelated(takeovers: readonly Takeover[], uids: readonly string[]): r
   for (const uid of related)
     for (const { from, by } of takeovers) if (from === uid || by === uid) related.add(from).add(by);
   return [...related];
+}
+
+const inOrder = (a: Takeover, b: Takeover): number =>
+  a.generation - b.generation || parseTime(a.time) - parseTime(b.time) || Number(a.by > b.by) - Number(a.by < b.by);
+
+/**
+ * Recoveries that overlap do not see each other's records. Every reader puts them in the same order, and adds the
+ * records that each heir would have written if it had come after the earlier ones.
+ */
+function settled(recorded: readonly Takeover[]): readonly Takeover[] {
+  const sorted = recorded.toSorted(inOrder);
+  const all: Takeover[] = [];
+  for (const [index, takeover] of sorted.entries()) {
+    all.push(takeover);
+    const next = sorted[index + 1];
+    const hasMoreRecords = next !== undefined && inOrder(takeover, next) === 0;
+    if (hasMoreRecords) continue;
+    const isRival = (uid: string): boolean => uid !== takeover.by && replacementOf(all, uid) === undefined;
+    for (const from of withRelated(all, [takeover.by]).filter(isRival)) all.push({ ...takeover, from });
+  }
+  return all;
 }
 
 /** Makes `heir` the only writer among itself and the workloads of these backups. Repeating it writes nothing. */
