@@ -1,6 +1,6 @@
 // Gives Perdure, Patroni and CloudNativePG the same faults at the same moments, on real kubelets. See ../README.md.
 import { loadavg } from 'node:os';
-import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import type { Armed, Contender } from '../../tests/rig/bed/failover.ts';
 import { Pgbench } from '../../tests/rig/bed/pgbench.ts';
 import { run } from '../../tests/rig/process.ts';
@@ -71,7 +71,7 @@ describe.skipIf(!process.env.PERDURE_BED_STATE)('failover beside its rivals', { 
     cloudNativePg = new CloudNativePg('cloudnativepg');
     all = [ours, patroni, cloudNativePg];
     await rig.reserveSafeNode();
-    await Promise.all(all.map(install));
+    await install(ours);
   }, HOUR_MS);
 
   afterAll(() => {
@@ -140,7 +140,11 @@ describe.skipIf(!process.env.PERDURE_BED_STATE)('failover beside its rivals', { 
     });
 
     it("faults of the leaders' node", async () => {
+      const rivals = [patroni, cloudNativePg];
+      // Their clients would take CPU from the rounds that measure only Perdure.
+      onTestFinished(() => Promise.all(rivals.map((each) => each.remove())), HOUR_MS);
       await rig.reserveSafeNode();
+      await Promise.all(rivals.map(install));
       startLoad(all);
       for (let round = 0; round < roundsOf('faults'); round++)
         for (const fault of FAULTS)

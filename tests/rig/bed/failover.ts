@@ -12,7 +12,7 @@ import { singleServer } from '../failover/single-server.ts';
 import { root } from '../paths.ts';
 import { run } from '../process.ts';
 import { retry, until } from '../waiting.ts';
-import { bed, client, cluster, kubeIn, newNamespace, perdureOk } from './bed.ts';
+import { bed, client, cluster, deleteNamespace, kubeIn, newNamespace, perdureOk } from './bed.ts';
 
 export const SAFE_NODE = 'n4';
 const SAFE_TAINT = 'bed.test/safe';
@@ -191,6 +191,11 @@ export abstract class Contender {
 
   stop() {
     for (const writer of this.#writers.splice(0)) writer.stop();
+  }
+
+  async remove() {
+    this.stop();
+    await deleteNamespace(this.namespace);
   }
 }
 
