@@ -51,7 +51,6 @@ const CI_PARTS: [name: string, suite: keyof typeof REAL, files: string][] = [
   ['databases', 'databases', 'backup-format-1 connection ledger-store migrate mysql-dump next-start postgresql postgresql-failover postgresql-scripts privileges redis restarts rotate-beside-backup source-budget values witness'],
   ['backups', 'backups', 'volumes schedule protect'],
   ['restores', 'backups', 'in-place isolation snapshot-limits format-3'],
-  ['day-two', 'backups', 'day-two'],
 ];
 /** Only `npm run verify` runs these. */
 const E2E_NOT_IN_CI = 'tests/e2e/{clients,drill,drill-kills,images,install,kubectl,labs,machine,other-users,platforms,postgres-drain,recorded,throwaway,user-namespace}.test.ts';

@@ -149,7 +149,7 @@ const ALL = [
 
 /** The release suite, which covers the shared engine together with CI. Keep its total below six hours. */
 const RELEASE = `search/sequences search/histories search/simulator search/store backups/changes backups/clouds
-  backups/in-place backups/standbys backups/step-faults backups/stories databases/migrate databases/rotate
+  backups/day-two backups/in-place backups/standbys backups/step-faults backups/stories databases/migrate databases/rotate
   databases/witness outages/outages cluster/operator e2e kill-tables model mutations/sequences store-crashes reasons
   differential/node`.split(/\s+/);
 
