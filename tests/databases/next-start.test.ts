@@ -1,5 +1,6 @@
 // The checks of what a restart would load, on single servers without a cluster.
 
+import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { restartOf } from '../../src/operations/databases/day-two.ts';
@@ -376,6 +377,18 @@ it.skipIf(!existsSync(POSTGRES))("tells PostgreSQL's deleted relation from a dro
   rmSync(`${server.data}/${path}`);
   expect(check().dangers).toEqual(one(path));
 });
+
+it.skipIf(!existsSync(POSTGRES) || process.getuid() !== 0)(
+  "reads the open files of another user's server as a container's root, without gosu",
+  async () => {
+    const { server } = await started('postgresql', { ...postgresql, programs: () => [POSTGRES] });
+    const user = server.ask('select current_user').trim();
+    const { env } = server.options;
+    const asContainerRoot = ['--bounding-set=-sys_ptrace', ...restartOf('postgresql').nextStart.command()];
+    const printed = execFileSync('setpriv', asContainerRoot, { env: { PGUSER: user, ...env }, encoding: 'utf8' });
+    expect(printed).not.toContain('unknown');
+  },
+);
 
 it.skipIf(!existsSync(POSTGRES))(
   'finds a tablespace that is linked to a scratch volume, once it has data',

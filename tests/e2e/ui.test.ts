@@ -103,6 +103,17 @@ describe.skipIf(kubectl === undefined || !hasChromium)('perdure ui in Chromium',
     await stranger.close();
   });
 
+  it('loads and stays live in more windows than the browser has connections', async () => {
+    const other = await openTab(browser, ui);
+    const context = other.page.context();
+    onTestFinished(() => context.close());
+    for (let count = 1; count < 8; count++) await (await context.newPage()).goto('/');
+    const last = context.pages().at(-1)!;
+    await last.getByRole('link', { name: 'shop/orders' }).waitFor();
+    await last.waitForResponse(/\/api\/view/);
+    expect(await last.locator('.connection').innerText()).toContain('live');
+  });
+
   it('shows a stuck rollout, with its cause and fix one click away', async () => {
     await scene.breakRollout();
     await rowOf('web').getByText('blocked').waitFor();

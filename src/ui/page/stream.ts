@@ -4,6 +4,8 @@ import { Refusal, request } from './session.ts';
 
 const RETRY_MS = 1000;
 const SILENCE_MS = 3 * HEARTBEAT_MS;
+/** A browser opens at most six connections to one server, for all its windows. Two stay free for other requests. */
+const MAX_STREAMS = 4;
 
 export interface Stream {
   /** The path of the page whose data `frame` holds. */
@@ -36,6 +38,25 @@ async function read(address: string, signal: AbortSignal, onFrame: (frame: Frame
   }
 }
 
+/** Reads until the stream breaks. If the other windows have all streams, it reads one frame, and returns true. */
+async function readOrPoll(address: string, signal: AbortSignal, onFrame: (frame: Frame) => void): Promise<boolean> {
+  for (let slot = 0; slot < MAX_STREAMS; slot++) {
+    const hasStreamed = await navigator.locks.request(`stream-${slot}`, { ifAvailable: true }, async (lock) => {
+      if (lock !== null) await read(address, signal, onFrame);
+      return lock !== null;
+    });
+    if (hasStreamed) return false;
+  }
+  const received = new AbortController();
+  await read(address, AbortSignal.any([signal, received.signal]), (frame) => {
+    onFrame(frame);
+    received.abort();
+  }).catch((error: unknown) => {
+    if (!received.signal.aborted) throw error;
+  });
+  return received.signal.aborted;
+}
+
 /**
  * Subscribes to a view's updates, and reconnects if the stream breaks. While the browser tab is hidden, the stream is
  * closed, so the server makes no queries for it.
@@ -53,10 +74,11 @@ export function useStream(address: string, page: string): Stream {
     const { signal } = stop;
     const follow = async (): Promise<void> => {
       const onFrame = (frame: Frame) => signal.aborted || setStream({ page, frame, heardMs: Date.now() });
-      const error = await read(address, signal, onFrame).catch((failure: unknown) => failure);
+      const outcome = await readOrPoll(address, signal, onFrame).catch((failure: unknown) => failure);
       if (signal.aborted) return;
-      if (error instanceof Refusal) return setStream(({ frame }) => ({ frame, refusal: error }));
-      setStream((before) => ({ ...before, isCut: true }));
+      if (outcome instanceof Refusal) return setStream(({ frame }) => ({ frame, refusal: outcome }));
+      const hasPolled = outcome === true;
+      if (!hasPolled) setStream((before) => ({ ...before, isCut: true }));
       setTimeout(() => signal.aborted || follow(), RETRY_MS);
     };
     if (!isHidden) void follow();

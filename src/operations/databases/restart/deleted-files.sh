@@ -4,10 +4,12 @@
 root=$([ -n "$directory" ] && cd "$directory" 2>/dev/null && pwd -P) ||
   { unknown files 'the data directory is unreadable'; exit 0; }
 needs deleted stat grep ls id cut sort head sleep || exit 0
-# In a container, root may not read the descriptors of another user. The official images have a program to switch users.
+# In a container, root may not read the descriptors of another user.
 as=''
-if [ "$(id -u)" = 0 ] && switch=$(command -v gosu || command -v su-exec); then
-  as="$switch $(stat -c %U "$root")"
+if [ "$(id -u)" = 0 ]; then
+  owner=$(stat -c %u "$root") group=$(stat -c %g "$root")
+  if as=$(command -v gosu || command -v su-exec); then as="$as $(stat -c %U "$root")"
+  else as="setpriv --reuid $owner --regid $group --clear-groups"; fi
   $as true 2>/dev/null || as=''
 fi
 if ! { read -r pid <"$pid_file"; } 2>/dev/null; then unknown deleted "the server's PID file is unreadable"

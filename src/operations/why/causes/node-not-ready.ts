@@ -15,13 +15,8 @@ import { type Fix, fix, risk } from '../../base/finding.ts';
 import type { Node } from '../../base/observed.ts';
 import { reason } from '../../base/reason.ts';
 import { subjectOf } from '../../base/subject.ts';
-import { ageText, counted, detail } from '../../base/text.ts';
+import { ageText, detail } from '../../base/text.ts';
 import { describeFix, SPLIT_BRAIN_RISK } from '../fixes.ts';
-
-type PodCounts = { readonly pods: number; readonly terminating: number };
-
-const podsText = ({ pods, terminating }: PodCounts): string =>
-  pods === 0 ? '' : `; it has ${counted(pods, 'pod')}${terminating === 0 ? '' : ` (${terminating} Terminating)`}`;
 
 /** The node is unreachable, or reports that it is not ready. */
 export const nodeNotReady = cause({
@@ -31,6 +26,7 @@ export const nodeNotReady = cause({
     if (isNodeReady(node) || isOutOfService(node)) return null;
     const { name = '' } = node.metadata;
     const pods = world.observed.pods.filter(({ spec }) => spec.nodeName === name);
+    // Only some of the node's pods may have been read, so the messages do not quote these counts.
     const params = {
       durationMs: nodeStateFor(node, world),
       pods: pods.length,
@@ -43,7 +39,7 @@ export const nodeNotReady = cause({
         says: reason(
           'NodeNotReady',
           { ...params, message: world.quoteInline(condition?.message ?? condition?.reason ?? '') },
-          (p) => `the node has been NotReady for ${ageText(p.durationMs)}${detail(p.message)}${podsText(p)}`,
+          (p) => `the node has been NotReady for ${ageText(p.durationMs)}${detail(p.message)}`,
         ),
         rule: {
           text: 'A node that is not ready accepts no new pods. Its pods are evicted after their tolerationSeconds (5 minutes by default).',
@@ -58,7 +54,7 @@ export const nodeNotReady = cause({
         'NodeUnreachable',
         { ...params, selfFencing: willSelfFence(node) },
         (p) =>
-          `the node has been unreachable for ${ageText(p.durationMs)} (Ready is Unknown)${podsText(p)}${p.selfFencing ? '; self-fencing is enabled' : ''}`,
+          `the node has been unreachable for ${ageText(p.durationMs)} (Ready is Unknown)${p.selfFencing ? '; self-fencing is enabled' : ''}`,
       ),
       rule: {
         text: 'An unreachable node may be powered off, or partitioned with its containers still running; the control plane cannot tell which. Its pods are deleted after their tolerationSeconds (5 minutes by default), regardless of any PodDisruptionBudget. They stay Terminating until the node returns, is deleted, or is marked out of service.',

@@ -30,7 +30,7 @@ export const CLAIM_CASES: readonly Case[] = [
     path: ['claim-place', 'node-not-ready'],
     state: 'blocked',
     reason: 'NodeUnreachable',
-    says: 'the node has been unreachable for 10m (Ready is Unknown); it has 1 pod',
+    says: 'the node has been unreachable for 10m (Ready is Unknown)',
     ways: [['label node NODE topology.kubernetes.io/zone=z2', 'keeps data']],
   },
   {
@@ -335,7 +335,7 @@ export const NODE_CASES: readonly Case[] = [
     path: ['node-not-ready'],
     state: 'blocked',
     reason: 'NodeUnreachable',
-    says: 'the node has been unreachable for 10m (Ready is Unknown); it has 1 pod',
+    says: 'the node has been unreachable for 10m (Ready is Unknown)',
     ways: [
       [
         'delete node n2',
@@ -352,7 +352,7 @@ export const NODE_CASES: readonly Case[] = [
     path: ['node-not-ready'],
     state: 'blocked',
     reason: 'NodeUnreachable',
-    says: 'the node has been unreachable for 60s (Ready is Unknown); it has 1 pod',
+    says: 'the node has been unreachable for 60s (Ready is Unknown)',
     ways: [['annotate node n2 perdure.dev/failure-', 'keeps data']],
   },
   {
@@ -364,7 +364,7 @@ export const NODE_CASES: readonly Case[] = [
     path: ['node-not-ready'],
     state: 'blocked',
     reason: 'NodeUnreachable',
-    says: 'the node has been unreachable for 20s (Ready is Unknown); it has 1 pod; self-fencing is enabled',
+    says: 'the node has been unreachable for 20s (Ready is Unknown); self-fencing is enabled',
   },
   {
     name: 'reports that it is not ready',
@@ -383,7 +383,7 @@ export const NODE_CASES: readonly Case[] = [
     path: ['node-not-ready'],
     state: 'blocked',
     reason: 'NodeNotReady',
-    says: 'the node has been NotReady for 2m: container runtime is down; it has 1 pod',
+    says: 'the node has been NotReady for 2m: container runtime is down',
   },
   {
     name: 'back, but still marked out of service',

@@ -69,7 +69,7 @@ export const POD_CASES: readonly Case[] = [
     path: ['node-lost', 'node-not-ready'],
     state: 'blocked',
     reason: 'NodeUnreachable',
-    says: 'the node has been unreachable for 10m (Ready is Unknown); it has 1 pod (1 Terminating)',
+    says: 'the node has been unreachable for 10m (Ready is Unknown)',
     ways: [
       [
         'taint node n2 node.kubernetes.io/out-of-service=nodeshutdown:NoExecute',
@@ -263,7 +263,7 @@ export const POD_CASES: readonly Case[] = [
     path: ['volume-attach', 'node-not-ready'],
     state: 'blocked',
     reason: 'NodeUnreachable',
-    says: 'the node has been unreachable for 6m40s (Ready is Unknown); it has 1 pod',
+    says: 'the node has been unreachable for 6m40s (Ready is Unknown)',
   },
   {
     name: 'a volume cannot be mounted',

@@ -395,7 +395,7 @@ export const SET_CASES: readonly Case[] = [
     path: ['blocked-at-ordinal', 'node-lost', 'node-not-ready'],
     state: 'blocked',
     reason: 'NodeUnreachable',
-    says: 'the node has been unreachable for 10m (Ready is Unknown); it has 1 pod (1 Terminating)',
+    says: 'the node has been unreachable for 10m (Ready is Unknown)',
     ways: [],
   },
   {
