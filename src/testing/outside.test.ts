@@ -30,15 +30,17 @@ it('serves a client of another world, whose member of a lost node is evicted lon
   const before = cluster.now();
   const { spec } = await client.get(PODS, 'web-1');
   // It waits as programs in any language do: by a watch, and by the wall clock.
-  const { items, resourceVersion } = await client.list(PODS);
-  expect(items).toHaveLength(2);
-  cluster.node(spec.nodeName).crash();
-  await new Promise<void>((resolve) => {
+  expect((await client.list(PODS)).items).toHaveLength(2);
+  let hasCrashed = false;
+  await new Promise<void>((resolve, reject) => {
     const stop = client.watch(
       PODS,
-      { resourceVersion },
+      {},
       {
         onEvents(events) {
+          // At this speed, a watch that is opened after the crash may miss the eviction.
+          if (!hasCrashed) cluster.node(spec.nodeName).crash();
+          hasCrashed = true;
           const evicted = events.some(
             (event) => event.type === 'MODIFIED' && event.object.metadata.deletionTimestamp !== undefined,
           );
@@ -46,7 +48,7 @@ it('serves a client of another world, whose member of a lost node is evicted lon
           stop();
           resolve();
         },
-        onEnd() {},
+        onEnd: () => reject(new Error('the watch has ended')),
       },
     );
   });
