@@ -8,6 +8,7 @@ const COPIES = {
   'charts/perdure-operator/definitions/backup.yaml': ['backups'],
   'charts/perdure-operator/definitions/restore.yaml': ['restores'],
   'charts/perdure-operator/definitions/backup-schedule.yaml': ['backupschedules'],
+  'charts/perdure-operator/definitions/standby.yaml': ['standbys'],
   'charts/perdure-operator/definitions/data-policy.yaml': ['datapolicies'],
   'charts/perdure-operator/definitions/data-profile.yaml': ['dataprofiles'],
 };

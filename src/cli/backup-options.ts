@@ -86,8 +86,8 @@ export async function reporting({ reportFile }: SharedOptions, work: () => Promi
   };
   write(
     await work().catch((error: Error) => {
-      const { needsBackup } = (error.cause ?? {}) as RunReport;
-      write({ error: error.message.slice(0, MAX_MESSAGE_LENGTH), ...(needsBackup && { needsBackup }) });
+      const { needsBackup, replaced } = (error.cause ?? {}) as RunReport;
+      write({ error: error.message.slice(0, MAX_MESSAGE_LENGTH), ...(needsBackup && { needsBackup }), replaced });
       throw error;
     }),
   );

@@ -182,9 +182,13 @@ async function run(subject: string, store: string, options: Options, command: Co
     return printResult(options, result, backupLines(result));
   }
   await reporting(options, async (): Promise<RunReport> => {
-    const { result, windows } = await inStore(true, async (opened, context, namespace) => {
+    const { result, ofLog } = await inStore(true, async (opened, context, namespace) => {
       const saved = await save(opened, context, namespace);
-      return { result: saved, windows: options.reportFile && saved.status.log && (await windowsIn(opened, saved)) };
+      const isReported = options.reportFile && saved.status.log;
+      return {
+        result: saved,
+        ofLog: isReported && { ...(await windowsIn(opened, saved)), ...(await standbysIn(opened, saved)) },
+      };
     });
     const { holdsUntil, consistency, format } = result.status;
     printResult(options, result, backupLines(result));
@@ -192,7 +196,7 @@ async function run(subject: string, store: string, options: Options, command: Co
     return {
       path: result.path,
       holdsUntil,
-      ...windows,
+      ...ofLog,
       ...(consistency && { consistency }),
       ...(format && { format }),
       ...(warning && { retentionWarning: warning.slice(0, MAX_MESSAGE_LENGTH) }),
@@ -209,6 +213,17 @@ async function windowsIn(
   const { historyOf } = await import('../operations/backup/list.ts');
   const history = await historyOf(store, spec).catch(() => undefined);
   return history === undefined ? {} : { windows: history.windows.slice(-MAX_WINDOWS) };
+}
+
+/** A failure only leaves the log at its usual times. */
+async function standbysIn(given: string | BackupStore, saved: BackupResult): Promise<Pick<RunReport, 'standbyUntil'>> {
+  const [{ followedUntil, sourceOf }, { openStore }] = await Promise.all([
+    import('../operations/backup/retention/standby-markers.ts'),
+    import('../operations/backup/stores/index.ts'),
+  ]);
+  const store = typeof given === 'string' ? await openStore(given) : given;
+  const until = store.createOnce === undefined ? 0 : await followedUntil(store, sourceOf(saved)).catch(() => 0);
+  return until === 0 ? {} : { standbyUntil: new Date(until).toISOString() };
 }
 
 async function listWithAdvice(given: string | BackupStore, asOf: string | undefined) {

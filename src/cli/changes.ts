@@ -1,13 +1,15 @@
 // The commands `resize`, `move`, `recreate`, `rebuild` and `switchover`.
 
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 import type { ChangeResult, Manifest } from '../operations/index.ts';
 import { withInCluster } from './backup-options.ts';
 import type { Options } from './change.ts';
 import { copying, SET, setName, withShared } from './change-options.ts';
 import { withCommon } from './common.ts';
+import type { CutOverFlags } from './cut-over.ts';
 import { registerMigrate } from './migrate.ts';
 import { UserError } from './output.ts';
+import { servingOption } from './serving-hook.ts';
 import { registerUpgrade } from './upgrade.ts';
 
 function podName(argument: string): { readonly name: string; readonly member: string } {
@@ -121,10 +123,25 @@ export function registerChanges(program: Command): void {
   ).action(action('rebuild'));
   withShared(
     withInCluster(program.command('switchover'))
-      .description('change the leader of a healthy database')
+      .description('change the leader of a healthy database, or cut it over to its standby in another cluster')
       .argument('<set>', SET)
-      .option('--to <member>', 'the new leader; default: a follower that has caught up'),
-  ).action(action('switchover'));
+      .option('--to <member>', 'the new leader; default: a follower that has caught up')
+      .addOption(
+        new Option('--to-context <context>', 'the kubeconfig context of the cluster that has the standby').conflicts([
+          'to',
+          'inCluster',
+        ]),
+      )
+      .option('--to-kubeconfig <file>', 'the kubeconfig of that cluster, if it is another file')
+      .addOption(servingOption('with --to-context: ')),
+  ).action(
+    async (argument: string, options: CutOverFlags & Parameters<ReturnType<typeof action>>[1], command: Command) => {
+      if ((options.toContext ?? options.toKubeconfig) !== undefined)
+        return (await import('./cut-over.ts')).runCutOver(setName(argument), options, command);
+      if (options.onServing !== undefined) throw new UserError('--on-serving needs --to-context.');
+      await action('switchover')(argument, options, command);
+    },
+  );
   registerUpgrade(program);
   registerMigrate(program);
   withCommon(program.command('run-job <namespace> <name>', { hidden: true }))

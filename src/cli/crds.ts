@@ -1,6 +1,6 @@
 import { Argument, type Command, Option } from 'commander';
 
-const PLURALS = ['datapolicies', 'dataprofiles', 'backups', 'restores', 'backupschedules'];
+const PLURALS = ['datapolicies', 'dataprofiles', 'backups', 'restores', 'backupschedules', 'standbys'];
 
 export function registerCrds(program: Command): void {
   program

@@ -1,3 +1,4 @@
+import { basename } from 'node:path/posix';
 import { type Command, Option } from 'commander';
 import type { RunReport } from '../operations/base/backup-schedule.ts';
 import type { OperationContext, RecoverOptions, RestoreResult } from '../operations/index.ts';
@@ -7,8 +8,13 @@ import { volumeLayoutOption, withAccept, withCommon } from './common.ts';
 import { UserError } from './output.ts';
 import type { ReachOptions } from './reach.ts';
 import { isVerbose, minorStepsOf } from './restore-detail.ts';
+import { servingHookOf, servingOption } from './serving-hook.ts';
 
-interface Options extends ReachOptions, SharedOptions, Omit<RecoverOptions, 'backup' | 'moverImage'> {
+interface Options extends ReachOptions, SharedOptions, Omit<RecoverOptions, 'backup' | 'moverImage' | 'onServing'> {
+  readonly standby?: boolean;
+  readonly follow?: boolean;
+  readonly printManifests?: boolean;
+  readonly onServing?: string;
   readonly protect?: boolean;
   readonly dryRun?: boolean;
   readonly verbose?: boolean;
@@ -18,6 +24,23 @@ interface Options extends ReachOptions, SharedOptions, Omit<RecoverOptions, 'bac
   readonly path?: string;
   readonly to?: string;
 }
+
+/** A standby is the latest data, under the namespace and name of its source. */
+const NOT_FOR_STANDBY = [
+  'protect',
+  'protectStore',
+  'namespace',
+  'name',
+  'member',
+  'history',
+  'at',
+  'asOf',
+  'size',
+  'overwrite',
+  'oldSecrets',
+  'inCluster',
+  'path',
+];
 
 export function registerRestore(program: Command): void {
   const command = withCommon(
@@ -59,14 +82,26 @@ export function registerRestore(program: Command): void {
     .option('--as-of <time>', 'read a versioned bucket as it was at this time, such as before its objects were deleted')
     .option(
       '--protect',
-      "also bring back the schedule of a lost workload, with this command's key and store credentials, and take and test a backup",
+      "also bring back the schedule of a lost workload, with this command's key and store credentials, and take and test a backup; promotes its standby if there is one",
     )
+    .addOption(
+      new Option(
+        '--standby',
+        'keep a copy here that follows the log, and that --protect or switchover puts into service',
+      ).conflicts(NOT_FOR_STANDBY),
+    )
+    .option('--print-manifests', 'with --standby: print its objects for Git, and change nothing')
+    .addOption(new Option('--follow', 'what the Job of a Standby runs').hideHelp())
+    .addOption(servingOption('with --protect: '))
     .option('--protect-store <store>', 'with --protect: back up to this store instead, as in a rehearsal')
-    .option('--credentials-secret <name>', "with --protect: an existing Secret with the Jobs' variables for the store")
-    .option('--identity <identity>', "with --protect: the Jobs' cloud identity, as for protect")
+    .option(
+      '--credentials-secret <name>',
+      "with --protect or --standby: an existing Secret with the Jobs' variables for the store",
+    )
+    .option('--identity <identity>', "with --protect or --standby: the Jobs' cloud identity, as for protect")
     .option(
       '--store-ca <object>',
-      "with --protect: the store's CA, as for protect; default: the one that this command trusts",
+      "with --protect or --standby: the store's CA, as for protect; default: the one that this command trusts",
     )
     .option('--test', 'restore into a temporary namespace, check it, and delete it')
     .option('--test-in <namespace>', 'like --test, in an existing namespace reserved for tests')
@@ -105,7 +140,8 @@ export function registerRestore(program: Command): void {
 
 function requestOf(options: Options) {
   const queries = options.query?.map((query) => ({ query, database: options.database }));
-  return { ...options, queries, sizes: options.size, pendingTimeoutMs: options.pendingTimeout };
+  const onServing = servingHookOf(options.onServing, options);
+  return { ...options, onServing, queries, sizes: options.size, pendingTimeoutMs: options.pendingTimeout };
 }
 
 /** Connects to the cluster, and opens the backup's store if that is a claim. */
@@ -157,6 +193,42 @@ async function restoreProtected(backup: string, options: Options, command: Comma
   return restored === null ? {} : reportOf(restored);
 }
 
+async function setUpStandby(backup: string, options: Options, command: Command): Promise<void> {
+  const [{ createStandby }, { printResult }] = await modules();
+  const { formatDocuments } = await import('../operations/backup/documents.ts');
+  const dryRun = options.dryRun || options.printManifests;
+  const result = await withRequest(backup, options, command, (request, context) =>
+    createStandby({ ...request, dryRun }, context),
+  );
+  const { namespace, name, holdsUntil, steps, manifests } = result;
+  if (options.printManifests) return void process.stdout.write(formatDocuments(manifests));
+  printResult(
+    options,
+    result,
+    dryRun
+      ? steps.map(({ description }, index) => `${index + 1}. ${description}`)
+      : [
+          `${namespace}/${name} has a standby here, with the writes until ${holdsUntil}. The operator keeps it current`,
+          `To see its state: kubectl get standby ${name} -n ${namespace}`,
+        ],
+  );
+}
+
+async function follow(backup: string, options: Options, command: Command): Promise<void> {
+  const [{ followStandby }, { operate, printResult }] = await Promise.all([
+    import('../operations/backup/standby/follow.ts'),
+    import('./operation.ts'),
+  ]);
+  const { keyFile, moverImage } = options;
+  await reporting(options, async () => {
+    const { text, leads } = await operate(options, command, (context, own) =>
+      followStandby({ namespace: options.namespace ?? own, name: basename(backup), keyFile, moverImage }, context),
+    );
+    printResult(options, { text }, [text]);
+    return leads ? { leads } : {};
+  });
+}
+
 async function restoreInCluster(backup: string, options: Options, command: Command): Promise<void> {
   const [, { operate, printResult }, { restoreLines }] = await modules();
   const { runInCluster } = await import('./in-cluster.ts');
@@ -175,21 +247,25 @@ async function restoreInCluster(backup: string, options: Options, command: Comma
 }
 
 async function run(backup: string, options: Options, command: Command): Promise<void> {
-  const [{ planRecover, planRestore, restore }, { printResult }, text] = await modules();
-  if (
-    !options.protect &&
-    (options.protectStore ?? options.credentialsSecret ?? options.identity ?? options.storeCa) !== undefined
-  )
+  if (options.follow) return follow(backup, options, command);
+  const [{ planRecover, planRestore, restore, rehearsePromotion }, { printResult }, text] = await modules();
+  const { protect, standby, protectStore, credentialsSecret, identity, storeCa } = options;
+  if (!protect && !standby && (protectStore ?? credentialsSecret ?? identity ?? storeCa) !== undefined)
     throw new UserError('--protect-store, --credentials-secret, --identity and --store-ca need --protect.');
+  if (!protect && options.onServing !== undefined) throw new UserError('--on-serving needs --protect.');
+  if (!standby && options.printManifests) throw new UserError('--print-manifests needs --standby.');
+  const rehearses = (protect || standby) && (options.test || options.testIn !== undefined);
+  if (rehearses && options.dryRun) throw new UserError('the rehearsal of a promotion has no dry run.');
+  if (standby && !rehearses) return setUpStandby(backup, options, command);
   if (options.dryRun) {
     const plan = await withRequest(backup, options, command, options.protect ? planRecover : planRestore);
     return printResult(options, plan, text.planLines(plan));
   }
   if (options.inCluster) return restoreInCluster(backup, options, command);
   await reporting(options, async () => {
-    if (options.protect) return restoreProtected(backup, options, command);
+    if (protect && !rehearses) return restoreProtected(backup, options, command);
     const { result, kubectl } = await withRequest(backup, options, command, async (request, context, kubectl) => ({
-      result: await restore(request, context),
+      result: await (rehearses ? rehearsePromotion : restore)(request, context),
       kubectl,
     }));
     printResult(options, result, text.restoreLines(result, isVerbose(options), kubectl));

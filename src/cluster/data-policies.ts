@@ -5,8 +5,10 @@ import type { EventRecorders } from '../client/events.ts';
 import type { InformerFactory } from '../client/informer-factory.ts';
 import type { Connection } from '../client/kubeconfig.ts';
 import { STATEFUL_SETS } from '../client/resources.ts';
+import { BACKUP_SCHEDULES } from '../operations/base/backup-schedule.ts';
 import { DATA_POLICIES } from '../operations/base/data-policy.ts';
 import { isMarkedForFailover } from '../operations/base/failover.ts';
+import { isReplaced, isReturning, STANDBYS } from '../operations/base/standby.ts';
 import { standbyOf } from '../operations/base/standby-set.ts';
 import { watchedJournalOf } from '../operations/base/watched-journal.ts';
 import { updateCrds } from '../operations/crds/outdated.ts';
@@ -31,11 +33,12 @@ export interface DataPoliciesOptions {
 
 type Start = (options: RecoveryOptions) => () => void;
 
-/** Loads a controller once a DataPolicy or StatefulSet needs it. Returns a function that stops it. */
+/** Loads a controller once an object needs it. Returns a function that stops it. */
 function onDemand(
   options: RecoveryOptions,
   needs: (object: KubeObject) => boolean,
   load: () => Promise<Start>,
+  resources = [DATA_POLICIES, STATEFUL_SETS],
 ): () => void {
   let loading: Promise<() => void> | undefined;
   const add = (object: KubeObject): void => {
@@ -43,7 +46,7 @@ function onDemand(
     loading = load().then((start) => start(options));
     loading.catch((error: unknown) => options.onError?.('', error));
   };
-  for (const resource of [DATA_POLICIES, STATEFUL_SETS]) options.informers.informer(resource).on({ add, update: add });
+  for (const resource of resources) options.informers.informer(resource).on({ add, update: add });
   return () =>
     void loading?.then(
       (stop) => stop(),
@@ -56,6 +59,14 @@ const followCommands = (options: RecoveryOptions): (() => void) =>
     options,
     (object) => watchedJournalOf(object) !== undefined,
     async () => (await import('../operations/recovery/controller.ts')).startRecovery,
+  );
+
+const followHolds = (options: RecoveryOptions): (() => void) =>
+  onDemand(
+    options,
+    (object) => isReplaced(object) || isReturning(object),
+    async () => (await import('../operations/recovery/holds.ts')).startHolds,
+    [BACKUP_SCHEDULES, STANDBYS],
   );
 
 const followFailover = (options: RecoveryOptions): (() => void) =>
@@ -109,7 +120,9 @@ export async function followDataPolicies(options: DataPoliciesOptions): Promise<
     });
     const stopRecovery = followCommands({ client: http, informers, clock, onError: onFailure });
     const stopFailover = followFailover({ client: http, informers, clock, onError: onFailure });
+    const stopHolds = followHolds({ client: http, informers, clock, onError: onFailure });
     end = () => {
+      stopHolds();
       stopRecovery();
       stopFailover();
       policies.stop();

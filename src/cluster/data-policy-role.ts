@@ -11,7 +11,11 @@ export async function ensurePolicyViewRole(client: Client): Promise<void> {
     kind: 'ClusterRole',
     metadata: { name: 'system:perdure:view-datapolicies', labels },
     rules: [
-      { apiGroups: ['perdure.dev'], resources: ['datapolicies', 'backupschedules'], verbs: ['get', 'list', 'watch'] },
+      {
+        apiGroups: ['perdure.dev'],
+        resources: ['datapolicies', 'backupschedules', 'standbys'],
+        verbs: ['get', 'list', 'watch'],
+      },
     ],
   };
   await client.create({ group: GROUP, version: 'v1', resource: 'clusterroles' }, role).catch((error: unknown) => {

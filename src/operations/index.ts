@@ -62,6 +62,9 @@ export type { FirstBackup, ProtectOptions, ProtectPlan, ProtectResult } from './
 export { protect } from './protect/protect.ts';
 export { planRecover, type RecoverResult, recover } from './protect/recover.ts';
 export type { RecoverOptions } from './protect/recovery-plan.ts';
+export { createStandby, type StandbyOptions, type StandbyResult } from './protect/standby/create.ts';
+export { type CutOverOptions, type CutOverResult, cutOver } from './protect/standby/cut-over.ts';
+export { rehearsePromotion } from './protect/standby/take-over.ts';
 export { type ProfileTrial, type TryProfileOptions, tryProfile } from './try-profile.ts';
 export type { Chain, Evidence, Finding, Fix, Subject } from './why/index.ts';
 export type { Omission } from './workload/survey.ts';

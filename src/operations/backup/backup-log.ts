@@ -8,7 +8,9 @@ import {
   type TransferOptions,
   transfersOf,
 } from '../base/context.ts';
+import type { StatefulSet } from '../base/observed.ts';
 import { lastingUid } from '../base/set-identity.ts';
+import { PROMOTED_ANNOTATION } from '../base/standby.ts';
 import { accepting } from '../custody/risks.ts';
 import { adviceForLiveCopy } from '../databases/backup-methods.ts';
 import { LogUnavailable, NeedsBackup, RESTART } from '../databases/log/method.ts';
@@ -27,7 +29,7 @@ import { manifestsOfPiece } from './history/manifests.ts';
 import { beginMeasuring, isSmall, type Measure, type MeasureOptions, POSTPONED } from './history/measure.ts';
 import { addMeasurement, withMeasurement } from './history/measurement-file.ts';
 import { checkNotReplaced } from './history/takeovers.ts';
-import { piecesOfLog } from './log-pieces.ts';
+import { completePieces, piecesOfLog, type SetOfLog } from './log-pieces.ts';
 import type { Shipped } from './log-reach.ts';
 import { checkReach } from './log-reach.ts';
 import { logSourceOf } from './log-source.ts';
@@ -134,6 +136,14 @@ async function checkKeysOfBase(
   });
 }
 
+/** Until a promoted standby has a backup, the piece with which it has opened its log takes the place of one. */
+async function openingOf(store: BackupStore, set: SetOfLog, { metadata }: StatefulSet): Promise<readonly Backup[]> {
+  if (metadata.annotations?.[PROMOTED_ANNOTATION] !== set.uid) return [];
+  const [first] = await completePieces(store, set);
+  const piece = first && (await describedIn(store, first.name));
+  return piece?.status.opensLog ? [piece] : [];
+}
+
 /** Saves one piece. Pass the result to `checkAndMeasure`. `isLogStored`: this run has already saved one. */
 export async function saveLog(context: Context, options: LogOptions, isLogStored = false): Promise<SavedPiece> {
   const destination = await openDestination(options);
@@ -155,7 +165,7 @@ export async function saveLog(context: Context, options: LogOptions, isLogStored
   const all = recalled?.backups ?? (await backupsOfSet(store, set));
   // A newer copy of the volumes must not end the log of the database's own backup.
   const own = all.filter(({ spec }) => spec.method === undefined);
-  const backups = own.length > 0 ? own : all;
+  const backups = own.length > 0 ? own : [...(await openingOf(store, set, source.set)), ...all];
   const interrupted = async (error: unknown): Promise<never> => {
     const logged = backups.find(({ status }) => status.log !== undefined);
     if (error instanceof LogUnavailable && logged && (logged.spec.encryption === undefined) === (recipients === null))
@@ -179,7 +189,8 @@ export async function saveLog(context: Context, options: LogOptions, isLogStored
   // List the archived pieces before asking the database where its log ends. In the opposite order, a concurrent run
   // could save a piece in between, and the archive would seem to be ahead of the database.
   const pieces = recalled?.pieces ?? (await piecesOfLog(store, backup));
-  if (wantsSummary(store, pieces.length)) await slots.open();
+  const hasBackup = !backup.status.opensLog;
+  if (hasBackup && wantsSummary(store, pieces.length)) await slots.open();
   const last = pieces.at(-1);
   const previous =
     recalled?.previous ??
@@ -207,7 +218,8 @@ export async function saveLog(context: Context, options: LogOptions, isLogStored
   // The piece that this run has stored has no measurement, because that was postponed.
   const isPostponed = isLogStored && options.measure === undefined;
   const isCheap =
-    isPostponed || (options.measure !== false && isSmall(backup, previous && (await withMeasurement(store, previous))));
+    isPostponed ||
+    (hasBackup && options.measure !== false && isSmall(backup, previous && (await withMeasurement(store, previous))));
   const measure = await beginMeasuring(context, source, options, { isCheap, isLogStored });
   const saved = await savePiece(context, archive, log).catch(interrupted);
   return { store, saved, firstBase, backups: bases, slots, recalled, destination, measure };

@@ -140,6 +140,8 @@ export interface PieceStatus {
   /** What a replay would not reproduce. A backup that began at position `before` or later already has its effects. */
   readonly unreplayable?: { readonly reasons: readonly string[]; readonly before: number };
   readonly claimSizes?: Inventory['claimSizes'];
+  /** Set on the empty piece with which a promoted standby begins its log. See standby/pieces.ts. */
+  readonly opensLog?: boolean;
 }
 
 const CONSISTENCIES = ['live', 'crash-consistent', 'application-consistent'] as const;

@@ -37,10 +37,13 @@ export function piecesIn(listing: Listing, set: SetOfLog): readonly Piece[] {
   return pieces.sort((a, b) => a.term - b.term || a.to - b.to);
 }
 
-/** The complete pieces of a backup's log, oldest first. */
-export async function piecesOfLog(store: BackupStore, { spec, status }: Backup): Promise<readonly Piece[]> {
-  if (status.log === undefined) return [];
-  return piecesIn(await store.list(prefixOf(spec)), spec).filter(
-    ({ database, files }) => database === status.log?.database && files.includes(DESCRIPTION),
+/** The complete pieces of a workload, oldest first. With `id`, only those of that database. */
+export async function completePieces(store: BackupStore, set: SetOfLog, id?: string): Promise<readonly Piece[]> {
+  return piecesIn(await store.list(prefixOf(set)), set).filter(
+    ({ database, files }) => database === (id ?? database) && files.includes(DESCRIPTION),
   );
 }
+
+/** The complete pieces of a backup's log, oldest first. */
+export const piecesOfLog = async (store: BackupStore, { spec, status }: Backup): Promise<readonly Piece[]> =>
+  status.log === undefined ? [] : completePieces(store, spec, status.log.database);

@@ -63,7 +63,9 @@ async function checkBases(
  * @throws NeedsBackup if the newest usable backup does not reach the end of the log
  */
 export async function checkReach(context: Context, shipped: Shipped): Promise<readonly RecoveryWindow[] | undefined> {
-  const { store, saved, backups, slots, recalled } = shipped;
+  const { store, saved, backups, slots, recalled, firstBase } = shipped;
+  // No restore can use this log yet. Only a standby does.
+  if (firstBase.status.opensLog) return undefined;
   if (recalled !== undefined && isPlainSequel(saved, recalled.previous, backups)) {
     const summary = withPiece(recalled.summary, saved, context.clock.now());
     await slots.close(summary);

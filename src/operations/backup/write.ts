@@ -32,7 +32,7 @@ export interface Destination {
 export const encrypts = ({ store, recipients }: Destination): boolean =>
   recipients !== null || store.repository !== undefined;
 
-interface FileSource {
+export interface FileSource {
   readonly member: Member | Pick<Member, 'run' | 'text'>;
   readonly command: readonly string[];
   readonly values?: Values;

@@ -135,7 +135,8 @@ export interface ScheduleStatus {
    * - `rollout` is the revision of the last rollout that waited for a backup.
    *
    * `scope` is the backup target and store that this status describes, and `scopeChangedAt` is when either last
-   * changed. `logSince` is when the log could first be shipped. These fields are inside `handled` because every release's CRD preserves unknown fields here.
+   * changed. `logSince` is when the log could first be shipped. `standbyUntil` and `replaced` are from the reports of
+   * runs. These fields are inside `handled` because every release's CRD preserves unknown fields here.
    */
   readonly handled?: {
     readonly annotation?: string;
@@ -144,6 +145,8 @@ export interface ScheduleStatus {
     readonly rollout?: string;
     readonly scope?: string;
     readonly scopeChangedAt?: string;
+    readonly standbyUntil?: string | undefined;
+    readonly replaced?: (NonNullable<RunReport['replaced']> & { readonly seenAt: string }) | undefined;
   };
   readonly conditions?: PolicyStatus['conditions'];
 }
@@ -171,6 +174,12 @@ export interface RunReport {
   readonly verified?: boolean;
   readonly onlyBaseVerified?: boolean;
   readonly rtoSeconds?: number;
+  /** A standby follows the log until at least this time. */
+  readonly standbyUntil?: string;
+  /** A standby has taken the place of the workload with this UID, and has its writes until `holdsUntil`. */
+  readonly replaced?: { readonly uid: string; readonly time: string; readonly holdsUntil: string } | undefined;
+  /** From the Job of a Standby: the database is in service in this cluster. */
+  readonly leads?: boolean;
 }
 
 /** Returns the kind and name of what a schedule backs up, as in `perdure backup KIND/NAME`. */

@@ -1,6 +1,7 @@
 import { parseSchedule, scheduleError, timeZoneError } from '../../api/batch/schedule.ts';
 import { nextTime } from '../../api/batch/schedule-times.ts';
-import { type ScheduleSpec, TASKS, type Task } from './backup-schedule.ts';
+import { parseTime } from '../../base/time.ts';
+import { type ScheduleSpec, type ScheduleStatus, TASKS, type Task } from './backup-schedule.ts';
 
 /** `timesDue` stops counting missed runs at this number. */
 const MOST_COUNTED = 10_000;
@@ -37,6 +38,17 @@ export function timesDue(spec: ScheduleSpec, task: Task, after: number, now: num
     last = next;
   }
   return { count, last };
+}
+
+const EVERY_MINUTE = '* * * * *';
+
+/** The spec with the times that apply now. While a standby follows, the log is shipped at least every minute. */
+export function pacedSpec(spec: ScheduleSpec, { handled }: ScheduleStatus, now: number): ScheduleSpec {
+  if (spec.log === undefined || !(parseTime(handled?.standbyUntil) > now)) return spec;
+  const first = timeAfter(spec, 'log', 0) ?? 0;
+  const isFrequent =
+    spec.log.schedule.startsWith('@every') && (timeAfter(spec, 'log', first) ?? first) - first < 60_000;
+  return isFrequent ? spec : { ...spec, log: { schedule: EVERY_MINUTE } };
 }
 
 const MOST_DELAY_MS = 30_000;

@@ -80,9 +80,7 @@ export async function abandonedJournal<State extends JournalState>(
     if (now === null || now.holder === '') return now;
     const isAlive = now.object.metadata.resourceVersion !== last.object.metadata.resourceVersion;
     if (isAlive && !now.holder.startsWith(OPERATOR))
-      throw new OperationError(
-        `another ${operation} of ${namespace}/${workload} is running, since ${now.state.startedAt}`,
-      );
+      throw new LockTaken(`another ${operation} of ${namespace}/${workload} is running, since ${now.state.startedAt}`);
     if (isAlive) context.report({ kind: 'waiting', reason: 'the operator is bringing the database back' });
     silentMs = isAlive ? 0 : silentMs + HEARTBEAT_MS;
     last = now;

@@ -53,6 +53,11 @@ export interface LogCommands {
    * loaded log of `{term}` up to the time `{at}` and deletes it, so that more can be loaded.
    */
   readonly batches?: { readonly room: Command; readonly replay: Command };
+  /**
+   * Built-in profiles only, for a standby. Both run on the volumes of a stopped server. `end` prints the `term` and the
+   * `position` at which a clean shutdown has ended the log, as JSON. `save` is like the one above.
+   */
+  readonly stopped?: { readonly end: Command; readonly save: Command };
 }
 
 /** How a database is backed up, restored, verified, and isolated from its source. See docs/backup-profiles.md. */

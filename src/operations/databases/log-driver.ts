@@ -48,6 +48,8 @@ export interface ReplayAccess {
   readonly from: Cursor;
   /** The cursor at the end of the last log piece in `pieces`. */
   readonly to: Cursor;
+  /** Set if the volumes have more than a backup. They then have exactly the log up to `from`. See `Replayed.own`. */
+  readonly own?: Cursor | undefined;
   readonly at: string | undefined;
   /** The cursor of a `Measurement`. If the replay reaches it, it measures the restored database there. */
   readonly marker?: Cursor | undefined;
@@ -71,7 +73,17 @@ export interface Replayed {
   readonly counts?: string;
   /** The restored database's `Measurement.counts` at `marker`. */
   readonly markerCounts?: string | undefined;
+  /** Where a later replay continues. Only a driver that has `readStopped` reports it, and only without `at`. */
+  readonly progress?: {
+    /** How far the data has got in the source's log. */
+    readonly reached: Cursor;
+    /** The end of the log that the restored server has written itself. */
+    readonly own: Cursor;
+  };
 }
+
+/** Access to a loader pod on the volumes of a server that has stopped. */
+export type StoppedAccess = LogSource & Pick<ReplayAccess, 'backup' | 'feed'>;
 
 /** What a database held at one place in its log. */
 export interface Measurement {
@@ -100,6 +112,11 @@ export interface LogDriver {
    * command.
    */
   whyNoBase?(messages: string): string | null;
+  /**
+   * Like `end`, for a server that has stopped since its log was read up to `from`. A standby needs it.
+   * @throws LogBroken unless the server has shut down cleanly
+   */
+  readStopped?(access: StoppedAccess, from: Cursor): Promise<Omit<LogEnd, 'database' | 'diverged'>>;
   /** Replays the log up to `at` if that is set, and otherwise up to `to`. Rejects if the replay ends early. */
   replay(access: ReplayAccess): Promise<Replayed>;
 }

@@ -34,15 +34,23 @@ export async function scheduleAccess(context: Context, { namespace, name }: JobP
   const { client } = context;
   const schedule = await client.get<BackupSchedule>({ ...BACKUP_SCHEDULES, namespace }, name).catch(nullIfMissing);
   if (schedule === null) throw new OperationError(`BackupSchedule ${name} not found in namespace ${namespace}`);
-  const { spec } = schedule;
+  return { ...(await accessOf(context, schedule)), spec: schedule.spec };
+}
+
+/** How the Jobs of a BackupSchedule or Standby reach their store. @throws OperationError if an object is missing */
+export async function accessOf(
+  context: Context,
+  { kind, metadata, spec }: KubeObject & { readonly spec: Omit<ScheduleSpec, 'backup'> },
+): Promise<Omit<ScheduleAccess, 'spec'>> {
+  const { client } = context;
+  const { namespace = '', name } = metadata;
   const { store, storeCA, credentialsSecret, credentialFiles = [], serviceAccountName } = spec;
   const entries = credentialsSecret === undefined ? {} : await readEntries(context, namespace, credentialsSecret);
   const all = { ...entries, ...spec.storeSettings };
   const files = credentialFiles.filter((each) => FILE_VARIABLES.has(each));
   const others = Object.keys(all).filter((each) => !isForStore(each) && !files.includes(each));
-  if (others.length > 0) context.warn('fallback', `the Job does not get ${listed(others)} of BackupSchedule ${name}`);
+  if (others.length > 0) context.warn('fallback', `the Job does not get ${listed(others)} of ${kind} ${name}`);
   return {
-    spec,
     labels: pick(spec.podLabels ?? {}, ['azure.workload.identity/use']),
     account: await client.get<KubeObject>({ ...SERVICE_ACCOUNTS, namespace }, serviceAccountName),
     variables: { PERDURE_MOVER_SERVICE_ACCOUNT: serviceAccountName, ...pick(all, Object.keys(all).filter(isForStore)) },

@@ -9,6 +9,7 @@ import { hasPorts } from '../../client/port-forward.ts';
 import { STATEFUL_SETS } from '../../client/resources.ts';
 import { BACKUP_SCHEDULES } from '../base/backup-schedule.ts';
 import type { DataPolicy } from '../base/data-policy.ts';
+import { STANDBYS } from '../base/standby.ts';
 import { volumeKeeper } from '../custody/departing-volumes.ts';
 import { claimKeeper } from '../custody/left-claims.ts';
 import { startGrowth } from '../growth/controller.ts';
@@ -18,6 +19,7 @@ import { mayHoldRemovals } from '../policy/orphaned.ts';
 import { setKeysOf } from '../policy/policy-index.ts';
 import { startRecovery } from '../recovery/controller.ts';
 import { startFailover } from '../recovery/failover/controller.ts';
+import { startHolds } from '../recovery/holds.ts';
 import { checkCaches } from './cache-check.ts';
 import {
   missingConfigurations,
@@ -71,6 +73,7 @@ export function startTerm(options: TermOptions): Pick<DataPolicies, 'stop' | 'wr
   const stopGrowth = startGrowth({ ...options, informers });
   const stopRecovery = startRecovery({ client, clock, informers, onError });
   const stopFailover = startFailover({ client, clock, informers, onError });
+  const stopHolds = startHolds({ client, clock, informers, onError });
   const stopChecks = checkCaches({ client, clock, informers, onStale });
   const stopFailClosed = servesWebhook ? keepFailClosed(options, informers, policies, schedules) : undefined;
   return {
@@ -87,6 +90,7 @@ export function startTerm(options: TermOptions): Pick<DataPolicies, 'stop' | 'wr
       stopGrowth();
       stopRecovery();
       stopFailover();
+      stopHolds();
       informers.stop();
     },
   };
@@ -101,7 +105,7 @@ function keepFailClosed(
   const configurations = new Informer(client, clock, VALIDATING, ONLY_OURS);
   void configurations.start();
   const cache = informers.informer<DataPolicy>(DATA_POLICIES);
-  const users = [cache, informers.informer(BACKUP_SCHEDULES)];
+  const users = [cache, informers.informer(BACKUP_SCHEDULES), informers.informer(STANDBYS)];
   const deniedAmong = ownAccess(client, clock);
   const statefulSets = informers.informer(STATEFUL_SETS);
   const stop = resync({

@@ -38,6 +38,7 @@ import { judgeStop, judgeWithoutQuery, type StopRequest, type Verdict } from './
 import { isStoppedByChange, isStoppedByPromotion, whyBudgetRefuses } from './stop-context.ts';
 import { storeEvent, storeStatus, storeSwitchover } from './store.ts';
 import { admitWorkload } from './succession/admit.ts';
+import { restartsHeld } from './succession/held.ts';
 import { whyAddsEmptyServer } from './succession/new-members.ts';
 import { whyStartsWithoutData } from './succession/stopped.ts';
 import { followerToEvictFirst, lastLeaderEvent } from './switchovers.ts';
@@ -365,7 +366,10 @@ export class Guard {
 
   async #judgeChange(write: GuardedWrite): Promise<void> {
     const { object, next } = write;
-    if (next === undefined || !mayBeRejected(object, next)) return;
+    if (next === undefined) return;
+    if (restartsHeld(object, next, this.#options.clock.now()))
+      return this.#judgeSet(write, async () => gate.BeingHeld({}));
+    if (!mayBeRejected(object, next)) return;
     const { client } = this.#options;
     await this.#judgeSet(
       write,

@@ -132,6 +132,7 @@ export const gate = reasons({
     `${p.member} would start as an empty database behind Service ${p.name}, because nothing in its manifests makes it a replica. Set up replication first. If the members are meant to be separate databases, annotate the StatefulSet with perdure.dev/independent-members=true`,
   SharesDataDirectory: (p: { name: string; claim: string }) =>
     `it would start a second server on the files that sts/${p.name} is using on claim ${p.claim}, which can corrupt them. Scale that StatefulSet to 0 first, and make sure that its pods are gone`,
+  BeingHeld: (_: None) => 'the database is being stopped, because another cluster takes over',
   VotersUnknown: (_: None) => 'none of the remaining members reports the number of voters',
   MemberIdUnknown: (_: None) => 'it does not report its member ID',
   QuorumLostByRemoval: (p: { responding: number; voters: number; quorum: number }) =>

@@ -105,3 +105,9 @@ export function grantsFor(
     ...(identity === undefined ? [`pass --identity with ${FORMS[cloud].text}`] : []),
   ];
 }
+
+/** The value of `--identity` that has given a ServiceAccount these annotations. */
+export function identityIn(store: string, annotations: Readonly<Record<string, string>> = {}): string | undefined {
+  const cloud = providerOf(store);
+  return cloud && annotations[FORMS[cloud].annotation];
+}

@@ -134,6 +134,7 @@ export async function jobSecretsFor(context: Context, wanted: Wanted) {
   accessFields(wanted, entries, storeSettings(wanted.store));
   const ca = await caFor(context, wanted, entries);
   return {
+    fields: accessFields({ ...wanted, storeCa: ca.reference }, entries, storeSettings(wanted.store)),
     names: {
       credentialsSecret: credentials?.name,
       encryptionSecret: key?.name,

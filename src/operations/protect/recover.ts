@@ -1,6 +1,8 @@
+import { backupLog } from '../backup/backup-log.ts';
 import { planRestore, type RestorePlan, restore } from '../backup/restore/restore.ts';
 import type { RestoreResult } from '../backup/restore/result.ts';
-import { type Context, contextOf, failedTo, type OperationContext } from '../base/context.ts';
+import type { Site } from '../backup/standby/session.ts';
+import { type Context, contextOf, failedTo, lending, type OperationContext } from '../base/context.ts';
 import { DATA_POLICIES, type DataPolicy } from '../base/data-policy.ts';
 import { nullIfMissing } from '../base/reads.ts';
 import { waitUntil } from '../changes/wait.ts';
@@ -10,7 +12,9 @@ import { resourceOf } from '../workload/workload.ts';
 import type { Order, ProtectResult } from './options.ts';
 import { protect } from './protect.ts';
 import { readExisting, targetFor } from './read.ts';
-import { planRecovery, type RecoverOptions, type RecoveryPlan } from './recovery-plan.ts';
+import { planRecovery, type RecoverOptions, type RecoveryPlan, type ServingHook } from './recovery-plan.ts';
+import { jobAccessOf } from './standby/find.ts';
+import { findStandby, PROMOTION_STEPS, promoteStandby } from './standby/take-over.ts';
 import { succeedSource, TAKE_OVER } from './succeed.ts';
 
 const SETTLE_MS = 15 * 60_000;
@@ -57,16 +61,52 @@ async function protectAgain(context: Context, plan: RecoveryPlan, given: Operati
   return protect(kept, given);
 }
 
+export const servingHook =
+  (context: Context, { onServing }: ServingHook) =>
+  async (): Promise<void> => {
+    if (onServing === undefined) return;
+    context.report({ kind: 'step', step: 'hook', description: 'run the hook' });
+    await onServing().catch(({ message }: Error) =>
+      context.harm('locked-out', `the database serves, but its hook failed, so clients may not find it: ${message}`),
+    );
+  };
+
+/** A promoted standby has made its claim, so its source needs no watching. */
+export async function protectPromoted(
+  context: Context,
+  { silence: _, ...plan }: RecoveryPlan,
+  { store, keyFile }: Site,
+  given: OperationContext,
+): Promise<ProtectResult> {
+  const { namespace, name } = plan.order;
+  // Its first checkpoint may remove the log with which the former leader follows it. The schedule reports any failure.
+  await backupLog({ namespace, name, store, keyFile, measure: false }, { ...given, onProgress: undefined }).catch(() =>
+    context.signal.throwIfAborted(),
+  );
+  return protectAgain(context, plan, given);
+}
+
+async function planWithStandby(context: Context, options: RecoverOptions) {
+  const standby = await findStandby(context, options);
+  if (standby === undefined) return { plan: await planRecovery(context, options) };
+  const { storageClass = standby.standby.spec.storageClass } = options;
+  const found = { stored: standby.base, choice: {}, jobAccess: await jobAccessOf(context, standby.standby) };
+  return { standby, plan: await planRecovery(context, { ...options, storageClass }, found) };
+}
+
 /** The steps that `recover` would take. Changes nothing. @throws OperationError if it would be refused */
 export async function planRecover(options: RecoverOptions, given: OperationContext): Promise<RestorePlan> {
   const context = accepting(contextOf(given), options);
-  const { stored, choice, order, secrets, access, silence, isRestored } = await planRecovery(context, options);
-  const plan = isRestored
-    ? { path: stored.address, namespace: order.namespace, resumes: true, steps: [], notRestored: [], warnings: [] }
-    : await planRestore({ ...options, ...choice }, given);
+  const { standby, plan: recovery } = await planWithStandby(context, options);
+  const { stored, choice, order, secrets, access, silence, isRestored } = recovery;
+  const loadsNothing = { path: stored.address, namespace: order.namespace, notRestored: [], warnings: [] };
+  const plan =
+    isRestored || standby
+      ? { ...loadsNothing, resumes: isRestored, steps: standby ? PROMOTION_STEPS : [] }
+      : await planRestore({ ...options, ...choice }, given);
   const steps = [
     ...access.map(() => ({ name: 'operator', description: `let the operator into namespace ${order.namespace}` })),
-    ...(silence
+    ...(silence && !standby
       ? [{ name: 'source', description: 'confirm that the source no longer writes to the store' }, TAKE_OVER]
       : []),
     ...secrets.map(({ metadata }) => ({ name: 'secret', description: `create Secret ${metadata.name}` })),
@@ -79,21 +119,29 @@ export async function planRecover(options: RecoverOptions, given: OperationConte
 }
 
 /**
- * Restores a lost workload, and protects it with the schedule that its backup records. As with `protect`, the promise
+ * Restores a lost workload, or promotes its standby, and protects it with the schedule that its backup records. As with `protect`, the promise
  * resolves even if the new backup fails, so check `protection.backup.state`.
  * @example await recover({ backup: 's3://backups/shop/db', keyFile: 'key.txt' }, { client });
  * @throws OperationError; CheckFailed if the restored data is wrong
  */
 export async function recover(options: RecoverOptions, given: OperationContext): Promise<RecoverResult> {
-  const context = accepting(contextOf(given), options);
-  const plan = await planRecovery(context, options).catch(failedTo(context, 'nothing was changed'));
+  const context = accepting(contextOf(given, options), options);
+  const { standby, plan } = await planWithStandby(context, options).catch(failedTo(context, 'nothing was changed'));
   const subject = `${plan.order.namespace}/${plan.order.name}`;
+  if (standby !== undefined) {
+    const restored = await promoteStandby(lending(context), standby, plan, servingHook(context, options));
+    const protection = await protectPromoted(context, plan, standby, given).catch(
+      failedTo(context, `${restored.text}.\nIt is not protected`),
+    );
+    return { restored, protection, warnings: context.warnings };
+  }
   if (plan.isRestored)
     context.warn(
       'next-step',
       `${subject} was restored earlier, so its data stays as it is. To replace that, pass --in-place without --protect`,
     );
   const restored = plan.isRestored ? null : await restore({ ...options, ...plan.choice, scheduleFollows: true }, given);
+  await servingHook(context, options)();
   const protection = await protectAgain(context, plan, given).catch(
     failedTo(context, `${restored?.text ?? `${subject} is restored`}.\nIt is not protected`),
   );

@@ -23,7 +23,12 @@ import type { RecoverySource } from './recovery-source.ts';
 import { recoverySourceOf } from './recovery-source.ts';
 import { type LastWrite, lastWriteOf, nextWriteBy, TO_REHEARSE } from './source-silence.ts';
 
-export interface RecoverOptions extends RestoreOptions, Pick<Order, 'identity' | 'storeCa'> {
+export interface ServingHook {
+  /** Called as soon as the database serves, as to point DNS at it. A failure is a harm, and undoes nothing. */
+  readonly onServing?: (() => Promise<void>) | undefined;
+}
+
+export interface RecoverOptions extends RestoreOptions, ServingHook, Pick<Order, 'identity' | 'storeCa'> {
   /** Where the new backups go. Default: the store that is restored from, once its source is known to be gone. */
   readonly protectStore?: string | undefined;
   /** An existing Secret with the Jobs' variables for the store. Default: one with this process's credentials. */
@@ -54,7 +59,11 @@ async function schedulesInLog(
 }
 
 /** Prefers a schedule of this store, and then one that ships the log. */
-function chooseSchedule(all: readonly SavedSchedule[], store: string, namespace: string): SavedSchedule | undefined {
+export function chooseSchedule(
+  all: readonly SavedSchedule[],
+  store: string,
+  namespace: string,
+): SavedSchedule | undefined {
   const rank = ({ spec }: SavedSchedule): number => (addressOf(spec, namespace) === store ? 2 : 0) + (spec.log ? 1 : 0);
   return all.toSorted((a, b) => rank(b) - rank(a))[0];
 }
@@ -112,10 +121,14 @@ const advising =
   };
 
 /** @throws OperationError */
-export async function planRecovery(context: Context, options: RecoverOptions): Promise<RecoveryPlan> {
+export async function planRecovery(
+  context: Context,
+  options: RecoverOptions,
+  known?: RecoverySource,
+): Promise<RecoveryPlan> {
   const { client, warn } = context;
   const { protectStore, credentialsSecret, keyFile, storageClass } = options;
-  const found = await recoverySourceOf(context, options);
+  const found = known ?? (await recoverySourceOf(context, options));
   const { stored, choice } = found;
   const workload = workloadIn(stored, options);
   const { namespace } = stored.backup.metadata;
@@ -159,10 +172,10 @@ export async function planRecovery(context: Context, options: RecoverOptions): P
     ...subject,
     store,
     saved,
-    credentialsSecret,
+    credentialsSecret: credentialsSecret ?? found.jobAccess?.credentialsSecret,
     keyFile,
-    identity: options.identity,
-    storeCa: options.storeCa,
+    identity: options.identity ?? found.jobAccess?.identity,
+    storeCa: options.storeCa ?? found.jobAccess?.storeCa,
   };
   const { names, secrets } = await jobSecretsFor(context, wanted);
   // The earlier retention rules are unknown, and the default ones could delete what those kept.

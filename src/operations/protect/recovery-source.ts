@@ -27,6 +27,8 @@ export interface RecoverySource {
   readonly choice: Pick<RestoreOptions, 'history'>;
   /** The UID of the workload whose data the restore replaces. */
   readonly replaces?: string | undefined;
+  /** How the Jobs reach the store, unless the options say so. */
+  readonly jobAccess?: Readonly<Record<'credentialsSecret' | 'identity' | 'storeCa', string | undefined>> | undefined;
   /** Set if an earlier command has finished the restore. */
   readonly restored?: { readonly uid: string | undefined; readonly time: number };
 }

@@ -21,6 +21,8 @@ const POLL_MS = 10_000;
 export const TO_REHEARSE =
   'For a rehearsal, give the restored database its own store, with --protect-store or in its BackupSchedule';
 
+const TO_CUT_OVER = 'To move it here, run "perdure switchover" with --to-context. To rehearse, add --test';
+
 /** The source's newest backup or log piece. */
 export interface LastWrite {
   readonly time: number;
@@ -67,10 +69,11 @@ export async function confirmSilence(
   stored: StoredBackup,
   before: LastWrite,
   deadline: number,
-  heir?: string,
+  { heir, isServing }: { readonly heir?: string | undefined; readonly isServing: boolean },
 ): Promise<void> {
   if (deadline > context.clock.now()) {
-    const description = `the database is up; confirm that its source ships no more log (until ${rfc3339(deadline)})`;
+    const confirm = `confirm that its source ships no more log (until ${rfc3339(deadline)})`;
+    const description = isServing ? `the database is up; ${confirm}` : `${confirm}; --source-is-gone skips this`;
     context.report({ kind: 'step', step: 'source', description });
     context.report({ kind: 'waiting', reason: 'nothing new in the store' });
   }
@@ -79,7 +82,7 @@ export async function confirmSilence(
     const { time, hasLog } = await lastWriteOf(stored, heir);
     if (time > before.time)
       throw new OperationError(
-        `its source is still running, and wrote to ${stored.store.address('')} at ${rfc3339(time)}. ${TO_REHEARSE}`,
+        `its source is still running, and wrote to ${stored.store.address('')} at ${rfc3339(time)}. ${isServing ? TO_REHEARSE : TO_CUT_OVER}`,
       );
     if (leftMs <= 0 && before.hasLog && !hasLog)
       throw new OperationError('the last log piece cannot be read, so its source may still be running. Try again');

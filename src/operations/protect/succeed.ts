@@ -47,7 +47,7 @@ export async function succeedSource(context: Context, plan: RecoveryPlan): Promi
   const { namespace, name } = order;
   const uid = lastingUid(await context.client.get<KubeObject>({ ...resourceOf(order), namespace }, name));
   if (silence !== undefined) {
-    await confirmSilence(context, stored, silence.before, silence.deadline, uid);
+    await confirmSilence(context, stored, silence.before, silence.deadline, { heir: uid, isServing: true });
     context.report({ kind: 'step', step: TAKE_OVER.name, description: TAKE_OVER.description });
   }
   try {

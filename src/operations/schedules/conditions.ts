@@ -5,6 +5,8 @@ import { type Readiness, readinessConditions } from '../base/readiness.ts';
 import { dueTimeOf, lateAt, latenessOf, logLateAt, testLateAt } from '../base/schedule-lateness.ts';
 import { type Dependencies, whyNotCurrent } from './dependencies.ts';
 
+export const LEADS_ELSEWHERE = 'LeadsElsewhere';
+
 export interface Verdict {
   readonly type: 'Current' | 'Succeeding' | 'Verified' | 'RtoMet';
   readonly status: 'True' | 'False' | 'Unknown';
@@ -140,6 +142,8 @@ function readinessOf(verdicts: readonly Verdict[]): Readiness {
   // Report a failed run first, because it explains why a backup is late.
   const failure = failures.find(({ type }) => type === 'Succeeding') ?? failures[0];
   if (failure !== undefined) return as('stalled', failure);
+  // Nothing is wanted of it, and a GitOps tool must not wait for it.
+  if (verdicts[0]?.reason === LEADS_ELSEWHERE) return as('ready', verdicts[0]);
   const required = verdicts.filter(({ type }) => type === 'Current' || type === 'Succeeding');
   const pending = required.find(({ status }) => status !== 'True');
   return pending === undefined ? as('ready', required[0]!) : as('reconciling', pending);

@@ -24,12 +24,14 @@ import {
 import { DATA_POLICIES, type DataPolicy, setsOf } from '../base/data-policy.ts';
 import { nullIfMissing } from '../base/reads.ts';
 import { reconcileQueue } from '../base/reconcile-queue.ts';
+import { lastingUid } from '../base/set-identity.ts';
+import { PROMOTED_ANNOTATION } from '../base/standby.ts';
 import { waitsForBackup } from '../policy/backup-gate.ts';
 import { decideSchedule, type JobState } from './decide.ts';
 import { type Dependencies, isNewerThanBackup } from './dependencies.ts';
+import { isHeld } from './held.ts';
 import { jobFor } from './job.ts';
-import { forPlatform } from './job-platform.ts';
-import { jobStateOf } from './job-state.ts';
+import { createJob, jobStateOf } from './job-state.ts';
 import { writeScheduleMetrics } from './metrics.ts';
 import { hasOlderSibling, hasScopeChanged } from './scope.ts';
 import { readSubject } from './subject.ts';
@@ -140,6 +142,16 @@ export class BackupSchedules {
     return claim.catch((error: unknown) => (isStatus(error, 'NotFound') ? undefined : ('unreadable' as const)));
   }
 
+  /** Whether the database leads in another cluster, or has just taken over from one. */
+  async #roleOf(schedule: BackupSchedule): Promise<{ readonly isHeld?: boolean; readonly isPromoted?: boolean }> {
+    const { namespace = '' } = schedule.metadata;
+    const { kind, name } = subjectOf(schedule);
+    const set = kind === 'sts' ? this.#sets.get(namespace, name) : undefined;
+    if (set === undefined) return {};
+    const isPromoted = set.metadata.annotations?.[PROMOTED_ANNOTATION] === lastingUid(set);
+    return { isPromoted, isHeld: await isHeld(this.#options.client, set) };
+  }
+
   async #dependenciesOf(schedule: BackupSchedule): Promise<Dependencies> {
     const { namespace = '' } = schedule.metadata;
     const { storeClaim } = schedule.spec;
@@ -168,26 +180,11 @@ export class BackupSchedules {
     // If the user has changed the target or store, create no Job until the status records that change. Otherwise, if
     // the user quickly reverted the change, the Job's result would be credited to the original target and store.
     if (hasScopeChanged(schedule)) return state;
-    const image = schedule.spec.image ?? jobImage;
-    if (image === undefined)
-      return {
-        is: 'rejected',
-        error: 'there is no image for its Job. Set spec.image, or start the operator with --job-image',
-      };
-    const subject = await readSubject(client, schedule, this.#sets.list());
-    const loaded = schedule.spec.image === undefined ? jobPackage : undefined;
-    const job = jobFor(schedule, task, run, image, subject, loaded, hasOlderSibling(schedule, this.#schedules.list()));
-    try {
-      await client.create(
-        { ...JOBS, namespace },
-        await forPlatform(client, namespace, job, schedule.spec.podAnnotations),
-      );
-    } catch (error) {
-      if (isStatus(error, 'Forbidden') || isStatus(error, 'Invalid'))
-        return { is: 'rejected', error: (error as Error).message };
-      if (!isStatus(error, 'AlreadyExists')) throw error;
-    }
-    return { is: 'running' };
+    return createJob(client, schedule, schedule.spec.image ?? jobImage, async (image) => {
+      const subject = await readSubject(client, schedule, this.#sets.list());
+      const loaded = schedule.spec.image === undefined ? jobPackage : undefined;
+      return jobFor(schedule, task, run, image, subject, loaded, hasOlderSibling(schedule, this.#schedules.list()));
+    });
   }
 
   /** Deletes old Jobs, but keeps the latest Job of each task for its log. */
@@ -228,6 +225,7 @@ export class BackupSchedules {
       isUnserved,
       spread: (fnv32a(schedule.metadata.uid ?? '') % 1000) / 1000,
       ...(await this.#dependenciesOf(schedule)),
+      ...(await this.#roleOf(schedule)),
       dataClaim: await this.#dataClaimOf(schedule),
       heldRollout: this.#heldRollout(schedule),
       now: clock.now(),

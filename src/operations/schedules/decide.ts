@@ -11,9 +11,9 @@ import {
   type TaskStatus,
 } from '../base/backup-schedule.ts';
 import { TO_SERVE } from '../base/facts/operator.ts';
-import { delayOf, specError, timeAfter, timesDue } from '../base/schedule-times.ts';
+import { delayOf, pacedSpec, specError, timeAfter, timesDue } from '../base/schedule-times.ts';
 import { counted } from '../base/text.ts';
-import { conditionsOf, type Verdict, verdictsOf } from './conditions.ts';
+import { conditionsOf, LEADS_ELSEWHERE, type Verdict, verdictsOf } from './conditions.ts';
 import type { Dependencies } from './dependencies.ts';
 import { jobName } from './job.ts';
 import { hasScopeChanged, scopeOf } from './scope.ts';
@@ -42,6 +42,10 @@ interface ScheduleSnapshot extends Dependencies {
   readonly heldRollout?: string | undefined;
   /** The operator may not create Jobs in the schedule's namespace. */
   readonly isUnserved?: boolean;
+  /** A promoted standby can ship its log before it has a backup. */
+  readonly isPromoted?: boolean;
+  /** The database leads in another cluster, and its claims here are placeholders. */
+  readonly isHeld?: boolean;
   /** Between 0 and 1. It keeps schedules with the same times from starting in the same second. */
   readonly spread?: number;
   readonly now: number;
@@ -70,6 +74,8 @@ const NEW_BASE_MS = 30 * 60_000;
 /** The Job controller creates a pod within seconds, unless the API server refuses it. */
 const POD_CREATION_MS = 60_000;
 const CLOCK_SKEW_MS = 60_000;
+/** How long a schedule is red after its database has been held with writes that the new leader lacks. */
+const FORK_ALERT_MS = 24 * 3_600_000;
 const IDLE_MS = 3_600_000;
 /** The order in which due tasks start. The restore test comes first, so that back-to-back backups cannot starve it. */
 const START_ORDER: readonly Task[] = ['test', 'backup', 'log'];
@@ -137,6 +143,7 @@ function recordSuccess(draft: Draft, task: Task, run: ActiveRun, job: Extract<Jo
   // A node whose clock is ahead must not keep the schedule current.
   const holdsUntil = parseTime(reported) > parseTime(endedAt) + CLOCK_SKEW_MS ? startedAt : reported;
   if (!(parseTime(draft.status.holdsUntil) > parseTime(holdsUntil))) draft.set({ holdsUntil });
+  draft.set({ handled: { ...draft.status.handled, standbyUntil: report.standbyUntil, replaced: undefined } });
   const earlier = draft.status.lastBackup?.format;
   if (task === 'backup' && earlier !== undefined && (format ?? earlier) !== earlier) forgetTests(draft);
   if (task === 'backup')
@@ -200,10 +207,12 @@ function recordFailure(draft: Draft, task: Task, active: ActiveRun, job: JobStat
   const {
     error = `Job ${active.job} ${job.is === 'missing' ? 'was deleted' : 'failed'}`,
     needsBackup = false,
+    replaced,
   }: RunReport = 'report' in job ? job.report : job.is === 'rejected' ? job : {};
   draft.change(task, { error });
   draft.count(task, 'failed');
   draft.events.push({ type: 'Warning', reason: `${EVENT_NAMES[task]}Failed`, message: error });
+  if (replaced) draft.set({ handled: { ...draft.status.handled, replaced: { ...replaced, seenAt: rfc3339(now) } } });
   // The break may be inside the last known windows.
   const { windows: _, ...withoutWindows } = draft.status;
   if (needsBackup) draft.status = withoutWindows;
@@ -256,8 +265,9 @@ function takeRequests(draft: Draft, { schedule, heldRollout: rollout }: Schedule
  * Starts a run of the task if one is due or requested, and the task has no active run. If several scheduled times have
  * passed, only the latest gets a run, and the others count as skipped.
  */
-function start(draft: Draft, task: Task, { schedule, spread = 0, now }: ScheduleSnapshot): void {
-  const { spec, metadata } = schedule;
+function start(draft: Draft, task: Task, { schedule, spread = 0, isPromoted, now }: ScheduleSnapshot): void {
+  const { metadata } = schedule;
+  const spec = pacedSpec(schedule.spec, draft.status, now);
   const { active, requested, lastScheduleTime, succeeded = 0, failed = 0 } = draft.task(task);
   if (spec[task] === undefined || active !== undefined) return;
   if (lastScheduleTime === undefined) draft.change(task, { lastScheduleTime: rfc3339(now) });
@@ -267,7 +277,8 @@ function start(draft: Draft, task: Task, { schedule, spread = 0, now }: Schedule
   const after = lastScheduleTime === undefined ? now : parseTime(lastScheduleTime);
   const { count, last } = timesDue(spec, task, after, now - delayOf(spec, task, spread));
   if (count > 0) draft.change(task, { lastScheduleTime: rfc3339(last) });
-  const canRun = !spec.suspend && (task === 'backup' || draft.status.lastBackup !== undefined);
+  const hasBase = draft.status.lastBackup !== undefined || (task === 'log' && isPromoted);
+  const canRun = !spec.suspend && (task === 'backup' || hasBase);
   if (!canRun || (count === 0 && requested === undefined)) return;
   if (count > 1) {
     draft.count(task, 'skipped', count - 1);
@@ -304,16 +315,27 @@ const refusedRuns = (draft: Draft, { jobs, schedule, now }: ScheduleSnapshot): r
   });
 
 /** Why no run can start. */
-function obstacleOf({ schedule, isUnserved }: ScheduleSnapshot): Pick<Verdict, 'reason' | 'message'> | null {
+function obstacleOf({ schedule, isUnserved, isHeld, now }: ScheduleSnapshot): Omit<Verdict, 'type'> | null {
   if (schedule.metadata.deletionTimestamp !== undefined)
-    return { reason: 'BeingDeleted', message: 'the schedule is being deleted, so no run starts' };
+    return { status: 'False', reason: 'BeingDeleted', message: 'the schedule is being deleted, so no run starts' };
   if (isUnserved)
     return {
+      status: 'False',
       reason: 'NamespaceNotServed',
       message: `the operator does not serve namespace ${schedule.metadata.namespace}, so no backup runs. ${TO_SERVE}`,
     };
   const message = specError(schedule.spec);
-  return message === null ? null : { reason: 'InvalidSpec', message };
+  if (message !== null) return { status: 'False', reason: 'InvalidSpec', message };
+  if (!isHeld) return null;
+  const { holdsUntil, seenAt } = schedule.status?.handled?.replaced ?? {};
+  if (now - parseTime(seenAt) < FORK_ALERT_MS)
+    return {
+      status: 'False',
+      reason: 'ReplacedByStandby',
+      message: `a standby has replaced the database, which is now held. Its writes from ${holdsUntil} until ${seenAt} are only on its kept volumes. See: perdure volumes kept -n ${schedule.metadata.namespace}`,
+    };
+  const elsewhere = 'the database is held here, and is backed up in the cluster where it leads';
+  return { status: 'Unknown', reason: LEADS_ELSEWHERE, message: elsewhere };
 }
 
 export function decideSchedule(snapshot: ScheduleSnapshot): ScheduleDecision {
@@ -333,7 +355,7 @@ export function decideSchedule(snapshot: ScheduleSnapshot): ScheduleDecision {
   const verdicts: readonly Verdict[] =
     obstacle === null
       ? verdictsOf(schedule, draft.status, { ...snapshot, refusedRuns: refusedRuns(draft, snapshot) }, now)
-      : (['Current', 'Succeeding'] as const).map((type) => ({ type, status: 'False', ...obstacle }));
+      : (['Current', 'Succeeding'] as const).map((type) => ({ type, ...obstacle }));
   announce(draft, verdicts, before.conditions);
   draft.set({ conditions: conditionsOf(verdicts, before.conditions, now) });
   const wakeUps = [
@@ -341,12 +363,13 @@ export function decideSchedule(snapshot: ScheduleSnapshot): ScheduleDecision {
       const { active, lastScheduleTime } = draft.task(task);
       if (active !== undefined) return now + POLL_MS;
       if (obstacle !== null || lastScheduleTime === undefined) return null;
-      const next = timeAfter(spec, task, parseTime(lastScheduleTime));
-      return next === null ? null : next + delayOf(spec, task, snapshot.spread ?? 0);
+      const paced = pacedSpec(spec, draft.status, now);
+      const next = timeAfter(paced, task, parseTime(lastScheduleTime));
+      return next === null ? null : next + delayOf(paced, task, snapshot.spread ?? 0);
     }),
     ...verdicts.map(({ dueAt }) => dueAt),
   ];
-  const idleMs = spec.storeClaim === undefined ? IDLE_MS : CLAIM_POLL_MS;
+  const idleMs = spec.storeClaim === undefined && !snapshot.isHeld ? IDLE_MS : CLAIM_POLL_MS;
   const requeueMs = Math.min(idleMs, ...wakeUps.flatMap((at) => (at != null && at > now ? at - now : [])));
   return {
     status: JSON.parse(JSON.stringify(draft.status)),

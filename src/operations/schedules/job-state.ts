@@ -11,6 +11,7 @@ import { isNodeDown } from '../workload/pods/dead-nodes.ts';
 import { JOB_CONTAINER } from '../workload/pods/helper-pod.ts';
 import { isLost } from '../workload/pods/lost.ts';
 import type { JobState } from './decide.ts';
+import { forPlatform } from './job-platform.ts';
 
 const MAX_ERROR_LENGTH = 1000;
 
@@ -97,4 +98,27 @@ export async function jobStateOf(client: Client, namespace: string, name: string
   const cause = end?.message ?? end?.reason ?? exit?.reason;
   const error = shortened(report.error ?? `Job ${name} failed: ${cause}`, MAX_ERROR_LENGTH);
   return { is: 'failed', ...ended, report: { ...report, error } };
+}
+
+/** Creates the Job of a run of a BackupSchedule or Standby, unless it exists. */
+export async function createJob(
+  client: Client,
+  { metadata: { namespace = '' }, spec }: KubeObject,
+  image: string | undefined,
+  build: (image: string) => KubeObject | Promise<KubeObject>,
+): Promise<JobState> {
+  if (image === undefined)
+    return {
+      is: 'rejected',
+      error: 'there is no image for its Job. Set spec.image, or start the operator with --job-image',
+    };
+  const job = await build(image);
+  try {
+    await client.create({ ...JOBS, namespace }, await forPlatform(client, namespace, job, spec.podAnnotations));
+  } catch (error) {
+    if (isStatus(error, 'Forbidden') || isStatus(error, 'Invalid'))
+      return { is: 'rejected', error: (error as Error).message };
+    if (!isStatus(error, 'AlreadyExists')) throw error;
+  }
+  return { is: 'running' };
 }

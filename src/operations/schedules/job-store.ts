@@ -3,6 +3,8 @@ import { caVariableOf, isRestic } from '../backup/stores/job-settings.ts';
 import type { ScheduleSpec } from '../base/backup-schedule.ts';
 import { IMAGES } from '../base/images.ts';
 
+type JobSpec = Omit<ScheduleSpec, 'backup'>;
+
 const [CA_DIRECTORY, FILES_DIRECTORY] = ['/store-ca', '/store-files'];
 
 /** The object and the entry that hold a store's CA. */
@@ -15,17 +17,17 @@ function caVolume({ kind, name, key }: ReturnType<typeof caSourceOf>) {
   return { name: 'store-ca', mountPath: CA_DIRECTORY, source };
 }
 
-export function storeVolumes({ storeCA, credentialsSecret: secretName, credentialFiles = [] }: ScheduleSpec) {
+export function storeVolumes({ storeCA, credentialsSecret: secretName, credentialFiles = [] }: JobSpec) {
   const items = credentialFiles.map((key) => ({ key, path: key }));
   const files = { name: 'store-files', mountPath: FILES_DIRECTORY, source: { secret: { secretName, items } } };
   return [...(storeCA ? [caVolume(caSourceOf(storeCA))] : []), ...(items.length > 0 ? [files] : [])];
 }
 
 /** The image that lends the Job restic, if any. An image that was built for Perdure is expected to have its own. */
-export const resticImageOf = ({ store, resticImage }: ScheduleSpec, isStockImage: boolean): string | undefined =>
+export const resticImageOf = ({ store, resticImage }: JobSpec, isStockImage: boolean): string | undefined =>
   isRestic(store) ? (resticImage ?? (isStockImage ? IMAGES.restic : undefined)) : undefined;
 
-export function storeEnv(spec: ScheduleSpec, isStockImage: boolean): readonly object[] {
+export function storeEnv(spec: JobSpec, isStockImage: boolean): readonly object[] {
   const { store, storeCA, storeSettings, credentialFiles = [], serviceAccountName, moverImage } = spec;
   const forMovers = resticImageOf(spec, isStockImage && moverImage === undefined);
   return Object.entries({

@@ -5,7 +5,14 @@ import type { KubeObject } from '../../schema/object.ts';
 import { scheduleOwner } from '../backup/retention/owner.ts';
 import { cloudOf } from '../backup/stores/clouds.ts';
 import { partSizes } from '../backup/stores/parts.ts';
-import { type ActiveRun, type BackupSchedule, SCHEDULE_LABEL, subjectOf, type Task } from '../base/backup-schedule.ts';
+import {
+  type ActiveRun,
+  type BackupSchedule,
+  SCHEDULE_LABEL,
+  type ScheduleSpec,
+  subjectOf,
+  type Task,
+} from '../base/backup-schedule.ts';
 import type { StatefulSet } from '../base/observed.ts';
 import { HARMED } from '../base/warning.ts';
 import { largest } from '../workload/claims.ts';
@@ -55,27 +62,42 @@ function resourcesLike(workload: StatefulSet, store = ''): Resources {
  * Names the Job of a run. The name contains the task's run number, so that two operator instances choose the same name.
  * It also contains a hash of the schedule's UID, which distinguishes a recreated schedule from its predecessor.
  */
-export const jobName = ({ name = '', uid = '' }: KubeObject['metadata'], task: Task, number: number): string =>
+export const jobName = ({ name = '', uid = '' }: KubeObject['metadata'], task: Order['task'], number: number): string =>
   `${name.slice(0, 36).replace(/\W+$/, '')}-${task}-${number}-${fnv32a(uid).toString(36).slice(-5)}`;
 
 const option = (name: string, value: string | number | undefined): readonly string[] =>
   value === undefined ? [] : [`--${name}=${value}`];
 
+/** What reaches a store in a Job: a BackupSchedule or a Standby. */
+type Owner = KubeObject & { readonly spec: Omit<ScheduleSpec, 'backup'> };
+
+interface Order {
+  readonly name: string;
+  readonly task: Task | 'follow';
+  readonly command: readonly string[];
+  readonly image: string;
+  readonly subject?: Subject | undefined;
+  readonly packageReference?: string | undefined;
+}
+
+/** The options that every command in such a Job takes. */
+export const commonOptions = ({ spec }: Owner, image: string): readonly string[] => [
+  '--report-file=/dev/termination-log',
+  `--mover-image=${spec.moverImage ?? image}`,
+  ...option('key-file', spec.encryptionKey && `${KEY_DIRECTORY}/key`),
+];
+
 function commandOf(
   schedule: BackupSchedule,
   task: Task,
   { dueAt }: ActiveRun,
-  moverImage: string,
+  image: string,
   keepsUnowned: boolean,
 ): readonly string[] {
   const { metadata, spec, status } = schedule;
-  const { store, encryptionKey, backup, retention, test } = spec;
+  const { store, backup, retention, test } = spec;
   const { kind, name } = subjectOf(schedule);
-  const common = [
-    '--report-file=/dev/termination-log',
-    `--mover-image=${moverImage}`,
-    ...option('key-file', encryptionKey && `${KEY_DIRECTORY}/key`),
-  ];
+  const common = commonOptions(schedule, image);
   const owner = [`--owner=${scheduleOwner(metadata.name ?? '')}`, ...(keepsUnowned ? ['--keep-unowned'] : [])];
   const source = [`--namespace=${metadata.namespace}`, '--', `${kind}/${name}`, store];
   if (task === 'log') return ['perdure', 'backup', ...common, ...owner, '--log', ...source];
@@ -130,7 +152,12 @@ export function jobFor(
   packageReference?: string,
   keepsUnowned = false,
 ): KubeObject {
-  const { apiVersion, kind, metadata, spec } = schedule;
+  const command = commandOf(schedule, task, run, image, keepsUnowned);
+  return storeJob(schedule, { name: run.job, task, command, image, subject, packageReference });
+}
+
+export function storeJob(parent: Owner, { name, task, command, image, subject, packageReference }: Order): KubeObject {
+  const { apiVersion, kind, metadata, spec } = parent;
   const { storeClaim, encryptionKey, credentialsSecret, serviceAccountName, timeout = '24h' } = spec;
   const { resources = subject && resourcesLike(subject.workload, spec.store), imagePullSecrets } = spec;
   const key = encryptionKey && {
@@ -154,7 +181,7 @@ export function jobFor(
     resources,
     terminationMessagePolicy: 'FallbackToLogsOnError',
     readinessProbe: HEARTBEAT_PROBE,
-    command: containerCommand(commandOf(schedule, task, run, spec.moverImage ?? image, keepsUnowned), packageReference),
+    command: containerCommand(command, packageReference),
     env: [
       { name: 'RESTIC_CACHE_DIR', value: `${SCRATCH}/restic` },
       { name: 'TMPDIR', value: SCRATCH },
@@ -199,7 +226,7 @@ export function jobFor(
   const job = {
     apiVersion: 'batch/v1',
     kind: 'Job',
-    metadata: { name: run.job, labels, ownerReferences: [owner] },
+    metadata: { name, labels, ownerReferences: [owner] },
     spec: {
       backoffLimit: task === 'backup' ? 2 : 0,
       activeDeadlineSeconds: Math.max(1, Math.ceil(durationMs(timeout) / 1000)),

@@ -1,14 +1,19 @@
 // Each history has one writer. A recovery records in the store that it has taken over from its source, which then backs
-// up no more and wins no restore. A record is never rewritten, and all of it is in its name, so one listing reads all.
+// up no more and wins no restore. A record is never rewritten. Where the store can enforce it, a create-only claim comes
+// first, so that each generation has one heir.
 
+import { parsedObject } from '../../../base/json.ts';
 import { parseTime, rfc3339 } from '../../../base/time.ts';
+import type { RunReport } from '../../base/backup-schedule.ts';
 import { OperationError } from '../../base/context.ts';
+import type { LogPlace } from '../../databases/log/span.ts';
 import { unlessDenied } from '../access.ts';
 import { backupsIn } from '../catalog.ts';
+import { readText } from '../documents.ts';
 import type { Backup } from '../format.ts';
 import type { SetOfLog } from '../log-pieces.ts';
 import { byAge } from '../retention.ts';
-import type { BackupStore, Listing } from '../stores/store.ts';
+import { type BackupStore, DESCRIPTION, type Listing, presentOf } from '../stores/store.ts';
 
 export interface Takeover {
   /** Orders the takeovers without a clock. */
@@ -17,22 +22,63 @@ export interface Takeover {
   readonly from: string;
   readonly by: string;
   readonly time: string;
+  /** Set if a standby was promoted. The replaced database is then held. */
+  readonly fork?: Fork | undefined;
+}
+
+/** The place in the log of the workload `uid` up to which a promoted standby has its writes. */
+export interface Fork extends LogPlace {
+  readonly uid: string;
+  readonly holdsUntil: string;
+}
+
+export type Claim = Omit<Takeover, 'generation'>;
+
+/** Another database has taken over from this one. */
+export class Replaced extends OperationError {
+  /** For the report of a Job. Set if this very workload is to be held. */
+  readonly replaced: RunReport['replaced'];
+
+  constructor(message: string, replaced?: RunReport['replaced']) {
+    super(message);
+    this.replaced = replaced;
+  }
 }
 
 const prefixOf = (statefulSet: string): string => `takeover.${statefulSet}.`;
 const REST = /^(\d+)\.from-([\w-]+)\.by-([\w-]+)\.at-(\d{1,11})$/;
+
+const CLAIM = /^(\d+)\.claim$/;
+/** A claim that is lost this often in a row is not being listed. */
+const CLAIM_ATTEMPTS = 10;
+
+async function claimsAmong(store: BackupStore, prefix: string, names: readonly string[]): Promise<readonly Takeover[]> {
+  const read = async (name: string): Promise<readonly Takeover[]> => {
+    const [, generation] = CLAIM.exec(name.slice(prefix.length)) ?? [];
+    if (generation === undefined) return [];
+    const text = await readText(store.read(name, DESCRIPTION)).catch(unlessDenied(undefined));
+    if (text === undefined) return [];
+    const claim = parsedObject<Claim>(text);
+    if (!claim?.from || !claim.by) throw new OperationError(`${store.address(name)} is damaged`);
+    return [{ ...(claim as Claim), generation: Number(generation) }];
+  };
+  return (await Promise.all(names.map(read))).flat();
+}
 
 /** The takeovers among the workloads with this name, oldest first. Write-only credentials see none. */
 export async function takeoversIn(store: BackupStore, statefulSet: string): Promise<readonly Takeover[]> {
   const prefix = prefixOf(statefulSet);
   const listing = await store.list(prefix).catch(unlessDenied<Listing>(new Map()));
   // A view of the past has the records that were deleted since, but not the later ones.
-  const later = (await store.present?.list(prefix)) ?? [];
+  const later: Listing = (await store.present?.list(prefix)) ?? new Map();
+  const claims = await claimsAmong(presentOf(store), prefix, [...(store.present ? later : listing).keys()]);
+  const isClaimed = ({ generation, from, by }: Takeover): boolean =>
+    claims.some((each) => each.generation === generation && each.from === from && each.by === by);
   const all = [...new Map([...listing, ...later]).keys()].flatMap((name) => {
     const [, generation, from, by, seconds] = REST.exec(name.slice(prefix.length)) ?? [];
     return from && by ? { generation: Number(generation), from, by, time: rfc3339(Number(seconds) * 1000) } : [];
   });
-  return settled(all);
+  return settled([...claims, ...all.filter((each) => !isClaimed(each))]);
 }
 
 /** The takeover by which this workload lost its history, unless it has taken it back. */
@@ -70,6 +116,21 @@ function settled(recorded: readonly Takeover[]): readonly Takeover[] {
   return all;
 }
 
+export const generationOf = (takeovers: readonly Takeover[]): number => takeovers.at(-1)?.generation ?? 0;
+
+const tryClaim = async (store: BackupStore, statefulSet: string, { generation, ...claim }: Takeover) =>
+  store.createOnce?.(`${prefixOf(statefulSet)}${generation}.claim`, `${JSON.stringify(claim)}\n`);
+
+/** All of a record is in its name, for those that may only list the store. */
+async function record(store: BackupStore, statefulSet: string, { generation, from, by, time }: Takeover) {
+  const seconds = Math.floor(parseTime(time) / 1000);
+  const draft = await store.begin(`${prefixOf(statefulSet)}${generation}.from-${from}.by-${by}.at-${seconds}`);
+  await draft.finish('# Perdure reads the name of this entry to know which database may back up here.\n');
+}
+
+const contested = (store: BackupStore): OperationError =>
+  new OperationError(`no generation could be claimed in ${store.address('')}. Try again`);
+
 /** Makes `heir` the only writer among itself and the workloads of these backups. Repeating it writes nothing. */
 export async function takeOver(
   store: BackupStore,
@@ -77,16 +138,48 @@ export async function takeOver(
   others: readonly Backup[],
   now: number,
 ): Promise<void> {
-  const takeovers = await takeoversIn(store, statefulSet);
-  const generation = (takeovers.at(-1)?.generation ?? 0) + 1;
-  const isTakenBack = replacementOf(takeovers, by) !== undefined;
-  for (const from of withRelated(takeovers, [by, ...others.flatMap(({ spec }) => spec.uid ?? [])])) {
-    if (from === by || (!isTakenBack && replacementOf(takeovers, from) !== undefined)) continue;
-    const draft = await store.begin(
-      `${prefixOf(statefulSet)}${generation}.from-${from}.by-${by}.at-${Math.floor(now / 1000)}`,
-    );
-    await draft.finish('# Perdure reads the name of this entry to know which database may back up here.\n');
+  for (let attempt = 0; attempt < CLAIM_ATTEMPTS; attempt++) {
+    const takeovers = await takeoversIn(store, statefulSet);
+    const isTakenBack = replacementOf(takeovers, by) !== undefined;
+    const all = withRelated(takeovers, [by, ...others.flatMap(({ spec }) => spec.uid ?? [])])
+      .filter((from) => from !== by && (isTakenBack || replacementOf(takeovers, from) === undefined))
+      .map((from) => ({ generation: generationOf(takeovers) + 1, from, by, time: rfc3339(now) }));
+    if (all.length > 0 && (await tryClaim(store, statefulSet, all[0]!)) === false) continue;
+    for (const each of all) await record(store, statefulSet, each);
+    return;
   }
+  throw contested(store);
+}
+
+export const NO_CONDITIONS =
+  'does not refuse to overwrite an object on request (a conditional write), so it cannot keep two clusters from both taking over';
+
+/**
+ * Lets one of several rivals lead. They have all seen the generation `since`, and the first claim after it that concerns
+ * one of the two workloads wins. Returns that claim, which may be an earlier attempt of this one.
+ * @throws OperationError if the store cannot decide
+ */
+export async function claimAfter(
+  store: BackupStore,
+  statefulSet: string,
+  since: number,
+  claim: Claim,
+): Promise<Takeover> {
+  const concerned = [claim.from, claim.by];
+  for (let attempt = 0; attempt < CLAIM_ATTEMPTS; attempt++) {
+    const takeovers = await takeoversIn(store, statefulSet);
+    const earlier = takeovers.find(
+      ({ generation, from, by }) => generation > since && (concerned.includes(from) || concerned.includes(by)),
+    );
+    if (earlier !== undefined) return earlier;
+    const own = { ...claim, generation: generationOf(takeovers) + 1 };
+    const isWon = await tryClaim(store, statefulSet, own);
+    if (isWon === undefined) throw new OperationError(`${store.address('')} ${NO_CONDITIONS}`);
+    if (!isWon) continue;
+    await record(store, statefulSet, own);
+    return own;
+  }
+  throw contested(store);
 }
 
 /** Where a workload runs. */
@@ -120,8 +213,13 @@ export async function checkNotReplaced(
     takeovers,
     isNew && place?.cluster ? await lastWriterAt(store, statefulSet, place) : uid,
   );
+  if (takeover?.fork !== undefined && takeover.from === uid)
+    throw new Replaced(
+      `a standby replaced this database at ${takeover.time}, with its writes until ${takeover.fork.holdsUntil}. Any later ones are only here. The operator stops it and keeps its volumes; without one, stop it yourself`,
+      { uid, time: takeover.time, holdsUntil: takeover.fork.holdsUntil },
+    );
   if (takeover !== undefined)
-    throw new OperationError(
+    throw new Replaced(
       `another database replaced this one in ${store.address('')} at ${takeover.time}. If your clients use the other, stop this one, after a backup to another store if it has writes that you need. If they use this one, run "perdure backup" on it once with --take-over`,
     );
 }

@@ -19,9 +19,11 @@ import type { DatabaseRun, Run } from './run.ts';
  * Whether the Secret is as it was when the data was saved. Its password is then not set: the database may have been
  * given another on purpose, and the one in the Secret must not become valid again.
  */
-async function isAsSaved({ context, target, stored, pieces }: Run, { secret }: Login, password: string) {
+async function isAsSaved({ context, target, stored, pieces, standby }: Run, { secret }: Login, password: string) {
   const { metadata, spec, status } = stored.backup;
-  if (pieces.length === 0 && textIn(sourcesIn(stored.manifests), secret) === password) return true;
+  // A standby has the manifests of its last piece.
+  const areOfOneTime = pieces.length === 0 || standby !== undefined;
+  if (areOfOneTime && textIn(sourcesIn(stored.manifests), secret) === password) return true;
   const isAtSource = target.namespace === metadata.namespace && nameOf(target.set) === spec.statefulSet;
   if (!isAtSource || !target.keptSecrets.includes(secret.name)) return false;
   return !(await mayHaveChangedSince(context, target.namespace, secret.name, status.holdsUntil));

@@ -30,12 +30,13 @@ export interface Surroundings {
 const REFERENCES: Readonly<Record<string, string>> = {
   ...{ configMap: 'ConfigMap', configMapRef: 'ConfigMap', configMapKeyRef: 'ConfigMap' },
   ...{ secret: 'Secret', secretRef: 'Secret', secretKeyRef: 'Secret', persistentVolumeClaim: 'PersistentVolumeClaim' },
+  imagePullSecrets: 'Secret',
 };
 const NAMES = ['name', 'secretName', 'claimName'];
 const REQUIRED = 'requiredDuringSchedulingIgnoredDuringExecution';
 
 export function withStandIns(value: unknown, standIns: Surroundings['standIns'], kind?: string): unknown {
-  if (Array.isArray(value)) return value.map((each) => withStandIns(each, standIns));
+  if (Array.isArray(value)) return value.map((each) => withStandIns(each, standIns, kind));
   if (!isRecord(value)) return value;
   return Object.fromEntries(
     Object.entries(value).map(([key, each]) => [

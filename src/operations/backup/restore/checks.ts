@@ -297,6 +297,9 @@ export const CHECKS_FOR_SERVICE: readonly DataCheck[] = [
   checkQueries,
 ];
 
+/** A promotion must not take longer for a larger database. The test of its first backup reads all the data. */
+export const CHECKS_FOR_PROMOTION: readonly DataCheck[] = [noteDoubts, checkQueries];
+
 export async function checkServer(run: DatabaseRun, dataChecks: readonly DataCheck[]): Promise<void> {
   const member = restoredMember(run);
   await checkPlacement(run, member);

@@ -187,13 +187,15 @@ export async function loadOthers(run: DatabaseRun, recover: (member: DatabaseRun
 export const updatePassword = (run: DatabaseRun): Promise<void> => adoptPassword(run, loaderOf(run), locationsOf(run));
 
 export function applyLog(run: DatabaseRun, marker?: string): Promise<Replayed | undefined> {
-  const { context, target, stored, pieces, at } = run;
+  const { context, target, stored, pieces, at, standby } = run;
   const loader = loaderOf(run);
   const locations = locationsOf(run);
   return target.commands.log!.apply({
     signal: context.signal,
     report: context.report,
-    base: stored.backup.status.log!,
+    base: standby?.span ?? stored.backup.status.log!,
+    own: standby?.own,
+    pauses: standby?.pauses,
     at,
     marker,
     pieces: pieces.map((piece) => ({

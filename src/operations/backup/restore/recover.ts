@@ -30,7 +30,7 @@ export async function loadLog(run: DatabaseRun): Promise<void> {
   const measured = verify ? measuredIn(run) : undefined;
   const result = await applyLog(run, measured?.marker);
   if (result === undefined) return noteDoubts(run, knownDoubts(run));
-  const { counts, markerCounts, doubts = [], ...replayed } = result;
+  const { counts, markerCounts, doubts = [], progress: _, ...replayed } = result;
   noteDoubts(run, doubts.length > 0 ? doubts : knownDoubts(run));
   const { contents } = stored.backup.status;
   if (verify && counts !== undefined && contents?.objects !== undefined) {

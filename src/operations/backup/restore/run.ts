@@ -3,6 +3,8 @@ import type { Context } from '../../base/context.ts';
 import type { PersistentVolumeClaim, StatefulSet } from '../../base/observed.ts';
 import type { Recorded } from '../../custody/created.ts';
 import type { Journal } from '../../custody/journal.ts';
+import type { LogTarget } from '../../databases/log/method.ts';
+import type { LogSpan } from '../../databases/log/span.ts';
 import type { MemberFacts } from '../../members/index.ts';
 import type { Logins } from '../../workload/logins.ts';
 import type { Omission } from '../../workload/survey.ts';
@@ -41,6 +43,8 @@ export interface Run extends Pick<Recorded, 'adaptPod'> {
   /** The log pieces that are replayed on top of the backup. */
   readonly pieces: readonly StoredBackup[];
   readonly at: string | undefined;
+  /** Set if the volumes are a standby's. They have got to `span`, which takes the place of the backup's. */
+  readonly standby?: Pick<LogTarget, 'own' | 'pauses'> & { readonly span: LogSpan };
   readonly target: Target;
   /**
    * If the database cluster has several StatefulSets, this lists them all, as they were saved. Each StatefulSet is

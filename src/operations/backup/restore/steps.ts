@@ -244,3 +244,12 @@ export function stepsOf(planned: Planned): Phases<Step> {
     starting: starting.flatMap((steps) => steps(planned)),
   };
 }
+
+/** Runs some of a restore's steps, for a caller that keeps its own record of progress. */
+export async function runSteps(run: Run, steps: readonly Step[]): Promise<void> {
+  for (const { name, description, run: work } of steps) {
+    run.context.signal.throwIfAborted();
+    run.context.report({ kind: 'step', step: name, description });
+    await work(run);
+  }
+}

@@ -12,6 +12,7 @@ import { ACCEPTED, DESCRIPTION, isOwnFile, type Listing } from '../stores/store.
 import { type Change, changeBetween, type Described } from './change.ts';
 import { markersIn } from './markers.ts';
 import { ownedBy } from './owner.ts';
+import { isNeededBy, sourceOf, standbyMarkersIn } from './standby-markers.ts';
 import { inSuccession } from './succession.ts';
 
 /**
@@ -226,7 +227,11 @@ type Reasons = ReadonlyMap<string, RetentionReason>;
  */
 const WITHOUT_LOG: readonly RetentionReason[] = ['Outdated', 'LastVerified', 'ForeignFiles'];
 
-function unneededLog({ taken, others, listing }: RetentionFacts, withoutLog: ReadonlySet<string>): readonly string[] {
+const standbysOf = ({ taken, listing }: RetentionFacts) => standbyMarkersIn(listing, sourceOf(taken.backup));
+
+function unneededLog(facts: RetentionFacts, withoutLog: ReadonlySet<string>): readonly string[] {
+  const { taken, others, listing } = facts;
+  const standbys = standbysOf(facts).filter(({ expiresAt }) => expiresAt > agreedTime(facts));
   const isReplaced = (each: Candidate): boolean => withoutLog.has(nameOf(each));
   const needing = [taken, ...others].filter((each) => !isReplaced(each)).map(({ backup }) => backup);
   const sets = new Map([taken, ...others.filter(isReplaced)].map(({ backup: { spec } }) => [spec.uid, spec]));
@@ -234,6 +239,7 @@ function unneededLog({ taken, others, listing }: RetentionFacts, withoutLog: Rea
     const spans = needing.filter(({ spec }) => spec.uid === set.uid).flatMap(({ status }) => status.log ?? []);
     return piecesIn(listing, set)
       .filter((piece) => !spans.some((span) => span.database === piece.database && isAfter(piece, startOf(span))))
+      .filter((piece) => !standbys.some((marker) => isNeededBy(marker, piece, set.uid, taken.backup.spec.uid)))
       .map(({ name }) => name);
   });
 }
@@ -251,7 +257,8 @@ function leftoversOf(facts: RetentionFacts, reasons: Reasons): readonly string[]
     // entries themselves, so a `NAME` that is still there may be the user's own.
     return (part !== '' || isRestic) && parseTime(`${year}-${month}-${day}T23:59:59Z`) < now - ABANDONED_MS;
   });
-  return [...ofBackups, ...markersIn(listing).flatMap(({ name, expiresAt }) => (expiresAt <= now ? name : []))];
+  const markers = [...markersIn(listing), ...standbysOf(facts)];
+  return [...ofBackups, ...markers.flatMap(({ name, expiresAt }) => (expiresAt <= now ? name : []))];
 }
 
 export function decideRetention(facts: RetentionFacts, rules: RetentionRules): RetentionPlan {

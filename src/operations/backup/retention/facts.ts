@@ -7,6 +7,7 @@ import { logsOf } from '../log-pieces.ts';
 import type { BackupStore } from '../stores/store.ts';
 import type { Candidate, RetentionFacts } from './decide.ts';
 import { MARKER_PREFIX } from './markers.ts';
+import { sourceOf, standbyPrefixOf } from './standby-markers.ts';
 
 const REVIEWS = { group: 'authentication.k8s.io', version: 'v1', resource: 'selfsubjectreviews' };
 
@@ -36,7 +37,8 @@ export async function readFacts(
   const others: Candidate[] = [];
   for (const { backup } of found)
     if (backup.metadata.name !== metadata.name) others.push(await candidateOf(store, backup));
-  const listing = new Map([...log, ...entries, ...(await store.list(MARKER_PREFIX))]);
+  const standbys = await store.list(standbyPrefixOf(sourceOf(taken.backup)));
+  const listing = new Map([...log, ...entries, ...standbys, ...(await store.list(MARKER_PREFIX))]);
   const listingError = store.listingError?.() ?? errors[0];
   return { taken, others, listing, listingError, isRestic: store.repository !== undefined, clusterTime };
 }

@@ -112,9 +112,20 @@ export class ObjectStore implements BackupStore {
   }
 
   async mayReplace(): Promise<boolean> {
-    if (!this.#bucket.mayIgnoreConditions) return false;
+    return this.#bucket.mayIgnoreConditions === true && !(await this.enforcesConditions());
+  }
+
+  async enforcesConditions(): Promise<boolean> {
     this.#refusesToReplace ??= await refusesToReplace(this.#bucket, this.#prefix);
-    return !this.#refusesToReplace;
+    return this.#refusesToReplace;
+  }
+
+  async createOnce(name: string, description: string): Promise<boolean | undefined> {
+    if (!(await this.enforcesConditions())) return undefined;
+    return createObject(this.#bucket, this.#key(name, DESCRIPTION), Buffer.from(description)).then(
+      () => true,
+      (error: unknown) => (error instanceof ObjectExists ? false : Promise.reject(error)),
+    );
   }
 
   /** Only a backup's name can be taken twice, because the other names have a random part. */

@@ -62,6 +62,13 @@ export interface BackupStore {
   remove(name: string, files: readonly string[]): Promise<void>;
   /** Whether a new file may replace one of the same name. Only a listing then keeps two backups apart. */
   mayReplace?(): Promise<boolean>;
+  /**
+   * Creates an entry with this description, unless it exists. Of concurrent calls, one returns true.
+   * Undefined, with nothing written, if the store is not seen to enforce that.
+   */
+  createOnce?(name: string, description: string): Promise<boolean | undefined>;
+  /** Whether the store has shown that it refuses to create an object that exists. */
+  enforcesConditions?(): Promise<boolean>;
   /** If true, backups in this store are compressed only on request. */
   readonly prefersPlain?: boolean;
   /** Set if the store is a restic repository, which compresses and encrypts by itself. */

@@ -81,6 +81,13 @@ export async function updateSet<Set extends VolumeSet>(
   return { ...set, ...fields };
 }
 
+/** Records a kept set as another kind of kept set, in one write. */
+export async function replaceSet({ client }: Context, set: VolumeSet & { readonly phase: 'kept' }): Promise<void> {
+  await client.patch({ ...CONFIG_MAPS, namespace: set.namespace }, recordName(set), 'merge', {
+    data: recordOf(set).data,
+  });
+}
+
 /** Deletes a volume set's record, but not its claims. */
 export async function forgetSet(context: Context, set: VolumeSet): Promise<void> {
   const resources = secretsIn(set).length > 0 ? [CONFIG_MAPS, SECRETS] : [CONFIG_MAPS];

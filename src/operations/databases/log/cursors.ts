@@ -1,7 +1,7 @@
 // Ships and replays a log that a `LogDriver` reads by opaque cursors.
 import { parseTime } from '../../../base/time.ts';
 import { failedTo, OperationError } from '../../base/context.ts';
-import { LogBroken, type LogDriver, type LogEnd } from '../log-driver.ts';
+import { LogBroken, type LogDriver, type LogEnd, type StoppedAccess } from '../log-driver.ts';
 import { inChunks } from '../records.ts';
 import {
   gapBefore,
@@ -58,6 +58,18 @@ async function ship<Saved>(member: LogLeader, archive: LogArchive<Saved>, driver
   throw new NeedsBackup(`${why}. ${RESTART}.`);
 }
 
+async function finalPiece(volumes: StoppedAccess, previous: LogSpan, driver: LogDriver): Promise<Piece> {
+  const start = { position: previous.to, cursor: previous.cursors!.to };
+  const end = await driver.readStopped!(volumes, start.cursor);
+  const span = cursorSpan(start, { ...end, database: previous.database });
+  const reasons = (): readonly string[] => end.unreplayable?.() ?? [];
+  return {
+    span,
+    content: inChunks(end.read(start.cursor)),
+    finish: async () => ({ log: span, reasons: reasons(), reasonsSinceBase: async () => reasons() }),
+  };
+}
+
 export const logByCursors = (driver: LogDriver): LogMethod => ({
   isVerbatim: false,
   needsLastPiece: true,
@@ -91,12 +103,13 @@ export const logByCursors = (driver: LogDriver): LogMethod => ({
       );
   },
   ship: (member, archive) => ship(member, archive, driver),
+  finalPiece: driver.readStopped && ((volumes, previous) => finalPiece(volumes, previous, driver)),
   apply: (target) =>
     driver
       .replay({
         ...target,
         from: target.base.cursors!.from,
-        to: target.pieces.at(-1)!.cursors!.to,
+        to: target.pieces.at(-1)?.cursors?.to ?? target.base.cursors!.from,
         pieces: target.pieces.map(({ data }) => data),
         feed: (command, input) => target.feed(command, inChunks(input)),
       })

@@ -2,7 +2,7 @@
 import { type Context, type Messages, OperationError } from '../../base/context.ts';
 import type { Command } from '../backup-profile.ts';
 import type { Values } from '../cluster-backup.ts';
-import type { LogDriver, LogSource, ReplayAccess, Replayed } from '../log-driver.ts';
+import type { LogDriver, LogSource, ReplayAccess, Replayed, StoppedAccess } from '../log-driver.ts';
 import type { LogMembers, LogNeeds } from './settings.ts';
 import type { LogPlace, LogSpan } from './span.ts';
 
@@ -89,8 +89,10 @@ export interface LogArchive<Saved> {
 
 /** The loader pod of a restore, and the log to apply there. */
 export interface LogTarget extends Omit<ReplayAccess, 'from' | 'to' | 'pieces'>, Pick<Context, 'signal' | 'report'> {
-  /** The span of the loaded backup. */
+  /** The span of the loaded backup, or the place that a standby has reached. */
   readonly base: LogSpan;
+  /** The last piece is replayed too, in such a way that more can follow. */
+  readonly pauses?: boolean | undefined;
   readonly pieces: readonly (LogSpan & { readonly bytes: number; data(): AsyncIterable<Buffer> })[];
   run(command: Command, values: Values): Promise<unknown>;
   /** Sends a slice of `pieces` to a command unchanged, directly from the store if possible. */
@@ -124,6 +126,11 @@ export interface LogMethod extends Pick<LogDriver, 'measure'> {
   ): Promise<void>;
   /** Writes the next piece. @throws NeedsBackup, LogUnavailable */
   ship<Saved>(member: LogLeader, archive: LogArchive<Saved>): Promise<Saved>;
+  /**
+   * The last piece of a server that has stopped, read from its volumes. Only a log that has this can have a standby.
+   * Rejects unless the server has shut down cleanly.
+   */
+  readonly finalPiece?: ((volumes: LogLeader & StoppedAccess, previous: LogSpan) => Promise<Piece>) | undefined;
   /** Applies the pieces to a loaded backup. Returns the result, unless it `needsRecover`. */
   apply(target: LogTarget): Promise<Replayed | undefined>;
 }

@@ -13,6 +13,7 @@ import {
   type LogTarget,
   NeedsBackup,
   type Origin,
+  type Piece,
   RESTART,
 } from './method.ts';
 import type { LogSpan } from './span.ts';
@@ -94,11 +95,29 @@ async function apply(target: LogTarget, { load, batches }: LogCommands): Promise
     const start = target.pieces.length - rest.length;
     const batch = rest.splice(0, batchOf(target.base, rest, room * BATCH_SHARE));
     await target.feedPieces(load, start, start + batch.length).catch(failedTo(target, 'the log could not be loaded'));
-    if (rest.length === 0) return;
+    if (rest.length === 0 && !target.pauses) return;
     const { term, time: at } = batch.at(-1)!;
-    target.report({ kind: 'waiting', reason: `replaying the log up to ${at}, to make room for more` });
+    const purpose = rest.length === 0 ? '' : ', to make room for more';
+    target.report({ kind: 'waiting', reason: `replaying the log up to ${at}${purpose}` });
     await target.run(batches!.replay, { term, at }).catch(failedTo(target, 'the log could not be replayed'));
   }
+}
+
+/** The piece keeps the time of the previous one, because a replay can stop at a time only if a mark follows. */
+async function finalPiece(
+  volumes: LogLeader,
+  { digest: _, ...previous }: LogSpan,
+  { end, save }: NonNullable<LogCommands['stopped']>,
+): Promise<Piece> {
+  const { term, position } = await volumes.json(end);
+  const to = Number(position);
+  if (term !== previous.term || !(to > previous.to)) throw new Error('its volume does not continue the stored log');
+  const span = { ...previous, from: previous.to, to, marked: to };
+  return {
+    span,
+    content: { command: save, values: { fromTerm: term, from: span.from, term, to }, expectedBytes: to - span.from },
+    finish: async () => ({ log: span, reasons: [], reasonsSinceBase: async () => [] }),
+  };
 }
 
 export const logByPositions = (log: LogCommands): LogMethod => ({
@@ -126,5 +145,6 @@ export const logByPositions = (log: LogCommands): LogMethod => ({
     };
   },
   ship: (member, archive) => ship(member, archive, log),
+  finalPiece: log.stopped && log.batches && ((volumes, previous) => finalPiece(volumes, previous, log.stopped!)),
   apply: (target) => apply(target, log),
 });

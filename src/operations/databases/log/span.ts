@@ -63,6 +63,13 @@ export const isAfter = (a: LogPlace, b: LogPlace): boolean => (a.term - b.term |
 
 export const startOf = ({ term, from }: LogSpan): LogPlace => ({ term, to: from });
 
+/** The empty span at the end of another. Data that has got there can be continued like a backup with this span. */
+export const endOf = ({ digest: _, ...span }: LogSpan, cursor = span.cursors?.to): LogSpan => ({
+  ...span,
+  from: span.to,
+  ...(cursor !== undefined && { cursors: { from: cursor, to: cursor } }),
+});
+
 /**
  * Returns the position up to which an earlier log agrees with `later`. For example, if the earlier log reached 100 but
  * a failover ended its term at 90, the result is 90. Returns -1 if that term is not in the history of `later`.

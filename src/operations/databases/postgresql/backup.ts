@@ -39,6 +39,7 @@ import smallRowsSql from './small-rows.sql?raw' with { type: 'text' };
 import source from './source.sh?raw' with { type: 'text' };
 import startSql from './start-backup.sql?raw' with { type: 'text' };
 import stopSql from './stop-backup.sql?raw' with { type: 'text' };
+import stoppedControl from './stopped-control.sh?raw' with { type: 'text' };
 import strictPagesSql from './strict-pages.sql?raw' with { type: 'text' };
 import survey from './survey.sh?raw' with { type: 'text' };
 import surveyDatabaseSql from './survey-database.sql?raw' with { type: 'text' };
@@ -46,6 +47,7 @@ import surveyServerSql from './survey-server.sql?raw' with { type: 'text' };
 import target from './target.sh?raw' with { type: 'text' };
 import unreplayable from './unreplayable.sh?raw' with { type: 'text' };
 import verifyFiles from './verify-files.sh?raw' with { type: 'text' };
+import walEnd from './wal-end.sh?raw' with { type: 'text' };
 import { walKeepSize } from './wal-keep-size.ts';
 
 /** Builds a command that runs in the container of the running server. */
@@ -183,7 +185,7 @@ export const postgresqlBackup: BackupProfile = {
   query: inServer([QUERY], '{query}', '{database}'),
   log: {
     mark: inServer([assign('MARK_SQL', markSql), `printf '%s\\n' "$MARK_SQL" | sql -d postgres`]),
-    save: inServer([saveWal], '{fromTerm}', '{from}', '{term}', '{to}'),
+    save: inServer(['size=', saveWal], '{fromTerm}', '{from}', '{term}', '{to}'),
     load: onFiles([loadWal]),
     digest: inServer(
       [assign('DIGEST_SQL', digestSql), `printf '%s\\n' "$DIGEST_SQL" | sql -d postgres -v marked="$1" -v to="$2"`],
@@ -194,6 +196,10 @@ export const postgresqlBackup: BackupProfile = {
     needs: walKeepSize(inServer),
     unreplayable: inServer(['LOCATIONS=$1; shift', unreplayable], '{locations}', '{from}', '{term}', '{to}', '{since}'),
     batches: { room: onFiles([`echo $(($(stat -f -c '%a * %S' "$PGDATA/pg_wal/")))`]), replay: recovery('shutdown') },
+    stopped: {
+      end: onFiles([programs, stoppedControl, walEnd]),
+      save: onFiles([programs, stoppedControl, saveWal], '{fromTerm}', '{from}', '{term}', '{to}'),
+    },
   },
   // A restore turns off archive_mode in postgresql.auto.conf, but the server's command line would override that file.
   // So rewrite the setting on the command line too, even if its value is a variable such as $(ARCHIVE_MODE).

@@ -15,7 +15,15 @@ while [ "$ACTION" = promote ] && [ "$((timeline += 1))" -le "${archived_term:-0}
   file=$(printf 'pg_wal/%08X.history' "$timeline")
   [ -e "$file" ] || { $as touch "$file"; reserved="$reserved $file"; }
 done
-$as touch recovery.signal
+# The volume of a former leader may have replication slots, which would keep all WAL from now on.
+rm -rf pg_replslot/*
+# If an earlier run has ended the recovery, the history file of its new timeline says where.
+began=$(control "Latest checkpoint's TimeLineID")
+if [ "$began" -gt "${term:-$began}" ]; then
+  set -- "$@" -c "perdure.position=$(tail -n 1 "$(printf 'pg_wal/%08X.history' "$began")" | cut -f 2)"
+else
+  $as touch recovery.signal
+fi
 set -- "$@" -c restore_command=false -c hot_standby=off -c recovery_target_action="$ACTION"
 replay() {
   if [ "$ACTION" = promote ]; then

@@ -5,7 +5,7 @@
 # The first segment of a new timeline is sent from its start. That includes the pages that PostgreSQL copied into it
 # from the old timeline's last segment.
 had=$1 at=$2 term=$3 to=$4
-size=$(sql -d postgres -c "select pg_size_bytes(current_setting('wal_segment_size'))")
+size=${size:-$(sql -d postgres -c "select pg_size_bytes(current_setting('wal_segment_size'))")}
 cd pg_wal || exit 1
 history=/dev/null
 if [ "$term" -gt 1 ]; then

@@ -6,6 +6,7 @@ import { BACKUP_SCHEDULES } from '../../base/backup-schedule.ts';
 import { OperationError } from '../../base/context.ts';
 import { DATA_POLICIES } from '../../base/data-policy.ts';
 import { nullIfMissing } from '../../base/reads.ts';
+import { STANDBYS } from '../../base/standby.ts';
 import { listed } from '../../base/text.ts';
 import { VALIDATING, WEBHOOK } from '../configuration.ts';
 import { scopeOf, serves } from '../scope.ts';
@@ -40,9 +41,11 @@ export async function missingPermissions(
   return (await Promise.all(reviews)).flat();
 }
 
-/** The namespaces that have a DataPolicy or BackupSchedule. */
+/** The namespaces that have a DataPolicy, BackupSchedule or Standby. */
 export async function namespacesInUse(client: Client): Promise<readonly string[]> {
-  const lists = [DATA_POLICIES, BACKUP_SCHEDULES].map((kind) => client.list<KubeObject>(kind).catch(nullIfMissing));
+  const lists = [DATA_POLICIES, BACKUP_SCHEDULES, STANDBYS].map((kind) =>
+    client.list<KubeObject>(kind).catch(nullIfMissing),
+  );
   const used = (await Promise.all(lists))
     .flatMap((list) => list?.items ?? [])
     .map(({ metadata }) => metadata.namespace!);

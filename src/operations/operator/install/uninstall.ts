@@ -16,6 +16,7 @@ import { isDone } from '../../base/facts/pod-facts.ts';
 import { isReadiness, readinessConditions } from '../../base/readiness.ts';
 import { nullIfMissing } from '../../base/reads.ts';
 import { HOLD_FINALIZER } from '../../base/set-identity.ts';
+import { STANDBYS } from '../../base/standby.ts';
 import { waitUntil } from '../../changes/wait.ts';
 import { disarmAll } from '../../failover/disarm.ts';
 import { unfinished } from '../../growth/recreate.ts';
@@ -70,14 +71,16 @@ const untilStopped = (context: Context, options: UninstallOptions, namespace: st
   });
 
 /**
- * Sets the readiness of all DataPolicies and BackupSchedules to unknown. With no operator left to update their status,
+ * Sets the readiness of all DataPolicies, BackupSchedules and Standbys to unknown. With no operator left to update their status,
  * Argo CD and Flux would otherwise keep showing them as healthy.
  */
 async function markUnobserved({ client, clock }: Context, { policies, schedules }: UninstallFacts): Promise<void> {
+  const standbys = (await client.list<KubeObject>(STANDBYS).catch(nullIfMissing))?.items ?? [];
   const readiness = { state: 'unknown', reason: 'OperatorUninstalled', message: 'no operator is installed' } as const;
   const kinds = [
     [DATA_POLICIES, policies],
     [BACKUP_SCHEDULES, schedules],
+    [STANDBYS, standbys],
   ] as const;
   for (const [kind, objects] of kinds)
     for (const {

@@ -1,15 +1,8 @@
 // Point-in-time recovery from the binary log.
-import {
-  LogBroken,
-  type LogDriver,
-  type LogSource,
-  type Measurement,
-  type ReplayAccess,
-  type Replayed,
-} from '../../log-driver.ts';
+import { LogBroken, type LogDriver, type LogSource, type Measurement } from '../../log-driver.ts';
 import { shell } from '../../shell/script.ts';
 import type { Flavor } from '../client.ts';
-import { formatGtidSet, type GtidSet, isWithin, sizeOf, subtract, union } from '../gtid-set.ts';
+import { formatGtidSet, type GtidSet, isWithin } from '../gtid-set.ts';
 import type { Coordinates } from '../server.ts';
 import type { LastWrite } from './commit-times.ts';
 import { parseGtids } from './events.ts';
@@ -19,46 +12,13 @@ import logTables from './log-tables.sh?raw' with { type: 'text' };
 import measureScript from './measure.sh?raw' with { type: 'text' };
 import measureQueries from './measure-queries.sh?raw' with { type: 'text' };
 import { MAX_REASONS, pieceOf } from './piece.ts';
-import { type Relayed, relayLog, type Step, wholeSecond } from './relay-log.ts';
-import replayScript from './replay.sh?raw' with { type: 'text' };
-import { replayInput } from './replay-input.ts';
-import { inServer, LARGE_VALUES, onFiles } from './scripts.ts';
-import tables from './tables.sh?raw' with { type: 'text' };
+import { FIRST_EVENT, type Place, placeOf } from './place.ts';
+import { countsIn, rowsIn, valueIn } from './printed.ts';
+import { replay } from './replay.ts';
+import { inServer, LARGE_VALUES } from './scripts.ts';
+import { readStopped } from './stopped.ts';
 
-/** A position in the binary log, stored as JSON in a cursor. Only `gtids` is meaningful on another server. */
-interface Place extends Coordinates {
-  readonly gtids: string;
-  readonly server: string;
-  /**
-   * A checksum of the bytes before the offset, used to detect a rewritten log. GTIDs cannot show a rewrite, because a
-   * server that has lost the end of its log reuses the lost GTIDs for new transactions.
-   */
-  readonly checksum: string;
-  /**
-   * Where the next read starts. This is earlier than `file` and `offset` if the log held uncommitted transactions when
-   * `gtids` was read.
-   */
-  readonly resume?: Coordinates;
-}
-
-const FIRST_EVENT = 4;
-const WORK = '/perdure-restore/mysql';
-const UNORDERED =
-  'the timestamps in the binary log go backwards near --at, as after SET timestamp or a very slow statement, so recovery may have stopped too early or too late';
-const rerun = (statement: string): string =>
-  `the binary log has only the text of "${statement}", so the replay may have computed other values than the source. A backup taken after that statement has the right ones`;
-
-const placeOf = (cursor: string): Place => JSON.parse(cursor);
 const keyOf = ({ file, offset }: Coordinates): string => `${file}:${offset}`;
-
-const rowsIn = (text: string, kind: string): readonly (readonly string[])[] =>
-  text.split('\n').flatMap((line) => (line.startsWith(`${kind}\t`) ? [line.split('\t').slice(1)] : []));
-
-function valueIn(text: string, kind: string, column = 0): string {
-  const value = rowsIn(text, kind)[0]?.[column];
-  if (value === undefined) throw new Error(`the server reported no ${kind}`);
-  return value;
-}
 
 /**
  * Returns the position at which archiving must resume: the start of the newest log file whose predecessors are fully
@@ -131,50 +91,10 @@ async function end(flavor: Flavor, source: LogSource, earlier: readonly string[]
   };
 }
 
-const countsIn = (text: string): string =>
-  rowsIn(text, 'measured')
-    .map((row) => `${row.join('\t')}\n`)
-    .join('');
-
 async function measure(flavor: Flavor, source: LogSource): Promise<Measurement | undefined> {
   const text = await source.text(inServer(flavor, [...LARGE_VALUES, 'find_fitting', measureQueries, measureScript]));
   const [[gtids = 'NULL'] = []] = rowsIn(text, 'marker');
   return gtids === 'NULL' ? undefined : { cursor: JSON.stringify({ gtids }), counts: countsIn(text) };
-}
-
-async function replay(flavor: Flavor, access: ReplayAccess): Promise<Replayed> {
-  const loaded = await access.text(shell([`grep -aE '^perdure-(snapshot|logged)' ${WORK}/results`]));
-  const snapshot = parseGtids(valueIn(loaded, 'perdure-snapshot'));
-  const restored = union(parseGtids(placeOf(access.from).gtids), snapshot);
-  const measured = access.marker === undefined ? undefined : parseGtids(placeOf(access.marker).gtids);
-  const precedesBackup = measured !== undefined && isWithin(measured, restored) && !isWithin(snapshot, measured);
-  const marker = precedesBackup ? undefined : measured;
-  const logged = parseGtids(valueIn(loaded, 'perdure-logged'));
-  const [source] = logged.keys();
-  if (source === undefined || logged.size > 1)
-    throw new Error(`the restored server has unexpected GTIDs: ${formatGtidSet(logged)}`);
-  const at = access.at && (/^\d+-\d+$/.test(source) ? wholeSecond(access.at) : access.at);
-  const last = { source, number: BigInt(sizeOf(logged)) };
-  let relayed!: Relayed;
-  async function* steps(): AsyncGenerator<Step> {
-    const archived = parseGtids(placeOf(access.to).gtids);
-    relayed = yield* relayLog({ pieces: access.pieces, restored, archived, last, at, marker });
-  }
-  await access.feed(onFiles(flavor, 'replay', tables, measureQueries, replayScript), replayInput(steps()));
-  const { count, isUnordered, doubtful } = relayed;
-  const doubts = [...(isUnordered ? [UNORDERED] : []), ...(doubtful === undefined ? [] : [rerun(doubtful)])];
-  const result = await access.text(shell([`cat ${WORK}/replayed`]));
-  const markerCounts = rowsIn(result, 'marker').length > 0 ? countsIn(result) : undefined;
-  if (count === 0) return { until: at, doubts, markerCounts };
-  const applied = sizeOf(subtract(parseGtids(valueIn(result, 'applied')), logged));
-  if (applied !== count)
-    throw new Error(
-      `the server applied ${applied} of ${count} transactions. ${rowsIn(result, 'error').slice(-3).join(' ')}`,
-    );
-  const notes = rowsIn(result, 'note').map(String);
-  if (/^\d+\t\d+\t\d+\t/m.test(result))
-    notes.push('XA transactions were prepared where recovery stopped. See XA RECOVER');
-  return { until: at, notes, doubts, markerCounts };
 }
 
 export const binaryLog = (flavor: Flavor): LogDriver => ({
@@ -184,5 +104,6 @@ export const binaryLog = (flavor: Flavor): LogDriver => ({
     const [, verdict = 'its place in the binary log is unknown'] = /^perdure-log-base: (.*)/m.exec(messages) ?? [];
     return verdict === 'ok' ? null : verdict;
   },
+  readStopped: (access, from) => readStopped(flavor, access, from),
   replay: (access) => replay(flavor, access),
 });

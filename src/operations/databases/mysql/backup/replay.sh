@@ -19,13 +19,13 @@ case $version in
       --loose-slave-connections-needed-for-purge=0 --master-info-file="$work/master.info" --relay-log-info-file="$work/relay.info"
     channel="MASTER_USE_GTID = no, MASTER_HOST = 'unused.invalid'"
     # MariaDB does not log a replayed transaction that changes nothing, so ask the replication thread for its position.
-    source=MASTER position=@@gtid_slave_pos wait=MASTER_POS_WAIT finish="SET GLOBAL gtid_slave_pos = $logged;" ;;
+    source=MASTER position=@@gtid_slave_pos wait=MASTER_POS_WAIT finish="SET GLOBAL gtid_slave_pos = $logged;" state=@@gtid_binlog_state ;;
   *)
     # Load the grant tables, because replayed statements that change accounts need them.
     begin='FLUSH PRIVILEGES'
     start "$@" --skip-grant-tables --replica-parallel-workers=1
     channel="SOURCE_HOST = 'unused.invalid'"
-    source='REPLICATION SOURCE' position=$logged wait=SOURCE_POS_WAIT finish='' ;;
+    source='REPLICATION SOURCE' position=$logged wait=SOURCE_POS_WAIT finish='' state="REPLACE($logged, CHAR(10), '')" ;;
 esac
 
 # Run everything in one session. $begin drops the temporary account (MariaDB) or turns authentication on (MySQL). A new
@@ -46,7 +46,9 @@ ask() {
 
 # Empty replicas copy the restored data from the server's own binary log. Keep that log, unless the replayed
 # transactions would take more than half of the volume's spare room.
+# What a standby has replayed earlier counts too.
 total=0 purges=''
+[ -z "$is_resumed" ] || total=$(stat -c %s "$binlog".[0-9]* | awk '{ sum += $1 } END { printf "%.0f", sum }')
 make_room() {
   [ -n "$purges" ] || [ $(($(stat -f -c '%a * %S' "${binlog%/*}") - $(wc -c <"$work/batch"))) -lt "$total" ] || return 0
   [ -n "$purges" ] || row note 'the binary log was purged during the replay to make room, so an empty replica cannot copy the data from it. If you need that, restore to a larger volume'
@@ -95,7 +97,7 @@ while [ "$step" != end ]; do
   esac
   read -r step bytes
 done
-ask "SELECT 'applied', $position; $finish
+ask "SELECT 'applied', REPLACE($position, CHAR(10), ''); $finish SELECT 'state', $state;
   SELECT 'note', CONCAT('event ', event_schema, '.', event_name, ' is disabled, as on a replica. To run it, use ALTER EVENT with ENABLE')
     FROM information_schema.events WHERE status LIKE '%SIDE_DISABLED';
   XA RECOVER;"

@@ -1,0 +1,181 @@
+// Brings a standby to the end of the stored log. If it cannot get there, new volumes are loaded beside it, and replace it
+// once they have.
+
+import { nameSuffix } from '../../../base/random.ts';
+import { OperationError } from '../../base/context.ts';
+import { counted } from '../../base/text.ts';
+import { addPlaceholders } from '../../custody/hold.ts';
+import { endOf } from '../../databases/log/span.ts';
+import { liveVersionOf } from '../../workload/objects.ts';
+import { type Takeover, takeoversIn } from '../history/takeovers.ts';
+import { applyLog } from '../restore/load.ts';
+import type { DatabaseRun } from '../restore/run.ts';
+import { runSteps, stepsOf } from '../restore/steps.ts';
+import { whileReading } from '../retention/markers.ts';
+import type { StoredBackup } from '../stored.ts';
+import { formatOf, isSpoiled, isWorthSeeding, obstacleOf } from './decide.ts';
+import { keepLogFrom } from './marker.ts';
+import type { Copy, Obstacle, Position } from './record.ts';
+import { type Leg, positionOf, type Route, routeFrom } from './route.ts';
+import { lastPieceAt, plannedRun } from './run.ts';
+import type { StoreSession } from './session.ts';
+import { createClaims, expandClaims, hasVolumes, mount, newVolumes, removeAllBut } from './volumes.ts';
+
+export interface Standing {
+  readonly copy: Copy;
+  /** Its pieces are the last one that the copy has. */
+  readonly planned: Omit<DatabaseRun, 'journal'>;
+  /** Those that the store had before its log was read. */
+  readonly takeovers: readonly Takeover[];
+  /** Why the store has later writes than the copy. */
+  readonly obstacle: Obstacle | undefined;
+}
+
+export interface CatchUp {
+  /** If false, the last pieces may be left for the recovery that ends a promotion. */
+  readonly pauses: boolean;
+  /** If false, a standby that cannot follow stays as it is. */
+  readonly maySeed: boolean;
+}
+
+const LOADING_STEPS = ['fit', 'load', 'load-files', 'check-files', 'checksum'];
+
+const piecesOf = ({ legs }: Route): readonly StoredBackup[] => legs.flatMap(({ pieces }) => pieces);
+
+async function replayLeg(run: DatabaseRun, copy: Copy, { from, pieces }: Leg, pauses: boolean): Promise<Copy> {
+  const { own } = copy.position;
+  const description = `replay ${counted(pieces.length, 'log piece')}`;
+  if (pieces.length > 0) run.context.report({ kind: 'step', step: 'load-log', description });
+  const { progress, doubts = [] } =
+    (await applyLog({ ...run, pieces, standby: { span: from.span, own, pauses } })) ?? {};
+  const last = pieces.at(-1);
+  const end = last === undefined ? from : positionOf(last);
+  const cursors = progress && { cursors: endOf(end.span, progress.reached).cursors! };
+  const position: Position = { ...end, span: { ...end.span, ...cursors }, own: progress?.own };
+  return {
+    ...copy,
+    position,
+    isChanging: false,
+    failures: 0,
+    doubts: [...new Set([...(copy.doubts ?? []), ...doubts])],
+  };
+}
+
+/** A replay that cannot be repeated must not fail on a piece that is damaged, or that cannot be downloaded. */
+async function readAhead({ pieces, from }: Leg): Promise<void> {
+  if (from.span.cursors !== undefined) for (const piece of pieces) for await (const _ of piece.stored());
+}
+
+async function advance(session: StoreSession, run: DatabaseRun, start: Copy, route: Route, pauses: boolean) {
+  let copy = start;
+  for (const leg of route.legs) {
+    if (leg.pieces.length === 0) {
+      copy = { ...copy, position: { ...leg.from, own: copy.position.own } };
+      continue;
+    }
+    await session.save({ copy: { ...copy, failures: (copy.failures ?? 0) + 1 } });
+    await readAhead(leg);
+    await session.save({ copy: { ...session.record.copy!, isChanging: true } });
+    copy = await replayLeg(run, copy, leg, pauses);
+  }
+  await session.save({ copy });
+  return copy;
+}
+
+async function follow(session: StoreSession, planned: Standing['planned'], start: Copy, route: Route, pauses: boolean) {
+  if (route.end.entry === start.position.entry) return start;
+  await expandClaims(session, planned, start);
+  // An interrupted replay may still be running in the pod.
+  const copy = await advance(session, await mount(session, planned, start, start.isChanging), start, route, pauses);
+  await keepLogFrom(session, planned.stored.backup.spec.statefulSet, copy.position);
+  return copy;
+}
+
+async function seed(session: StoreSession, planned: Standing['planned'], route: Route, pauses: boolean): Promise<Copy> {
+  const { context, record } = session;
+  const { backup, name } = planned.stored;
+  const position = route.legs[0]!.from;
+  const volumes = newVolumes(planned, `${nameSuffix(context.random, 5)}-standby`);
+  context.report({ kind: 'step', step: 'seed', description: `load ${name} onto new volumes` });
+  // The source then ships every minute by the time the backup is loaded.
+  await keepLogFrom(session, backup.spec.statefulSet, position);
+  // A quota may have room for only one loader pod.
+  await removeAllBut(session, record.copy, { keepsPod: false });
+  await createClaims(session, planned, volumes);
+  const run = await mount(session, { ...planned, pieces: [] }, volumes);
+  const steps = stepsOf(run).loading.filter((step) => LOADING_STEPS.includes(step.name));
+  let copy: Copy = { ...volumes, format: formatOf(backup), seededFrom: position.holdsUntil, position };
+  await whileReading(context, planned.stored, async () => {
+    await runSteps(run, steps);
+    for (const leg of route.legs) copy = await replayLeg(run, copy, leg, pauses);
+  });
+  await session.save({ phase: 'following', copy, workload: backup.spec.statefulSet });
+  await removeAllBut(session, copy);
+  return copy;
+}
+
+async function usableCopy(session: StoreSession): Promise<Copy | undefined> {
+  const { copy } = session.record;
+  return copy !== undefined && !isSpoiled(copy) && (await hasVolumes(session, copy)) ? copy : undefined;
+}
+
+/** The route to take, and the copy to take it with. Without a copy, the backup has to be loaded. */
+async function choose(session: StoreSession, base: StoredBackup, takeovers: readonly Takeover[], maySeed: boolean) {
+  const { backup, address } = base;
+  const { statefulSet } = backup.spec;
+  const fresh = async (): Promise<Route | undefined> =>
+    maySeed && backup.status.log !== undefined
+      ? routeFrom(session, statefulSet, positionOf(base), takeovers)
+      : undefined;
+  const copy = await usableCopy(session);
+  if (copy === undefined) {
+    await session.save({
+      copy: undefined,
+      obstacle: { reason: 'Seeding', message: `it is being loaded from ${address}` },
+    });
+    const route = await fresh();
+    if (route !== undefined) return { route, obstacle: route.obstacle };
+    throw new OperationError(
+      maySeed ? `no log can continue ${address}. Protect its source with the log` : 'the standby has no data yet',
+    );
+  }
+  const route = await routeFrom(session, session.record.workload ?? statefulSet, copy.position, takeovers);
+  const facts = { base: backup, takeovers, copy, route };
+  const obstacle = obstacleOf(facts);
+  if (obstacle === undefined) return { copy, route, obstacle };
+  await session.save({ obstacle });
+  const other = await fresh();
+  if (other !== undefined && isWorthSeeding(facts, obstacle, other)) return { route: other, obstacle: other.obstacle };
+  // The manifests of another database cannot run this one's files.
+  const canGoOn = obstacle.reason !== 'SourceChanged' && !copy.isSealed;
+  return { copy, route: canGoOn ? route : { legs: [], end: copy.position }, obstacle };
+}
+
+/** @throws OperationError if the standby has no data afterwards, or its log could not be replayed */
+export async function catchUp(
+  session: StoreSession,
+  base: StoredBackup,
+  { pauses, maySeed }: CatchUp,
+): Promise<Standing> {
+  const { context, store, namespace } = session;
+  const takeovers = await takeoversIn(store, base.backup.spec.statefulSet);
+  const chosen = await choose(session, base, takeovers, maySeed);
+  const { route } = chosen;
+  if (base.backup.status.log === undefined) throw new OperationError(`no log can continue ${base.address}`);
+  const last = piecesOf(route).find(({ name }) => name === route.end.entry);
+  const planned = await plannedRun(context, session, base, last ? [last] : await lastPieceAt(session, route.end));
+  const { set } = planned.target;
+  for (const each of [set, await liveVersionOf(context, namespace, set)])
+    if (each !== null) await addPlaceholders(context, namespace, each);
+  const copy = await (chosen.copy
+    ? follow(session, planned, chosen.copy, route, pauses)
+    : seed(session, planned, route, pauses));
+  const obstacle = obstacleOf({
+    base: base.backup,
+    takeovers,
+    copy,
+    route: { legs: [], end: copy.position, obstacle: copy.isSealed ? chosen.obstacle : route.obstacle },
+  });
+  await session.save({ obstacle });
+  return { copy, planned, takeovers, obstacle };
+}

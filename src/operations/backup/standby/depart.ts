@@ -1,0 +1,104 @@
+// The source's side of a cut-over. It stops, ships the end of its log, and then learns from the store whether it has become
+// the standby or has to come back.
+
+import { rfc3339 } from '../../../base/time.ts';
+import { PERSISTENT_VOLUME_CLAIMS } from '../../../client/resources.ts';
+import { failedTo, OperationError } from '../../base/context.ts';
+import type { StatefulSet } from '../../base/observed.ts';
+import { lastingUid, ORIGINAL_UID_ANNOTATION, RESTORE_ANNOTATION } from '../../base/set-identity.ts';
+import { heldVolumesOf, hold, undoHold } from '../../custody/hold.ts';
+import { parkedName, VOLUME_SET_LABEL, type VolumeSet } from '../../custody/volume-sets/set.ts';
+import { forgetSet, replaceSet } from '../../custody/volume-sets/store.ts';
+import { nameOf, typed } from '../../workload/objects.ts';
+import { templateNames } from '../../workload/volumes.ts';
+import { claimAfter } from '../history/takeovers.ts';
+import { openBackup, type StoredBackup } from '../stored.ts';
+import { formatOf } from './decide.ts';
+import { keepLogFrom } from './marker.ts';
+import { shipFinalPiece } from './pieces.ts';
+import { belongingTo, type Copy, type Departure } from './record.ts';
+import { positionOf } from './route.ts';
+import { plannedRun } from './run.ts';
+import type { Session, StoreSession } from './session.ts';
+import { mount, removeAllBut } from './volumes.ts';
+
+const REASON = 'it was cut over to another cluster';
+
+/** Takes a database out of service, and returns the piece with the end of its log. `last` is its latest piece. */
+export async function depart(
+  session: StoreSession,
+  set: StatefulSet,
+  { base, last }: Readonly<Record<'base' | 'last', StoredBackup>>,
+  { since, successor }: Pick<Departure, 'since' | 'successor'>,
+): Promise<StoredBackup> {
+  const { context, store, keyFile } = session;
+  const { name = '', namespace = '', uid = '' } = set.metadata;
+  const planned = await plannedRun(context, session, base, [last]);
+  const metadata = { name, namespace, uid, annotations: { [ORIGINAL_UID_ANNOTATION]: `${lastingUid(set)}/${uid}` } };
+  const departure: Departure = { set: { apiVersion: 'apps/v1', kind: 'StatefulSet', metadata }, since, successor };
+  await session.save({ phase: 'leaving', departure, workload: name, copy: undefined, obstacle: undefined });
+  context.report({ kind: 'step', step: 'stop', description: `stop sts/${name}, and hold it` });
+  const kept = await hold(context, set, REASON);
+  if (kept === undefined) throw new OperationError(`sts/${name} had no volumes`);
+
+  context.report({ kind: 'step', step: 'save-log', description: 'ship the end of its log' });
+  const { member } = last.backup.spec;
+  const claims = templateNames(set).map((template) => [template, parkedName(`${template}-${member}`, kept.id)]);
+  const volumes = { id: kept.id, claims: Object.fromEntries(claims) };
+  const saved = await shipFinalPiece(await mount(session, planned, volumes), session, last).catch(
+    failedTo(context, `the end of the log of ${member} could not be shipped`),
+  );
+  const final = await openBackup(store, saved.metadata.name, keyFile);
+  const position = { ...positionOf(final), own: saved.status.log!.cursors?.to };
+  const copy: Copy = { ...volumes, format: formatOf(final.backup), seededFrom: position.holdsUntil, position };
+  await keepLogFrom(session, name, position);
+  await session.save({ departure: { ...departure, copy } });
+  return final;
+}
+
+/**
+ * Takes the leader's volumes out of the kept set, so that `volumes use` cannot start them once they replay. The other
+ * members' volumes stay kept.
+ */
+async function adopt({ context, namespace, standby, record }: Session, { set }: Departure, copy: Copy): Promise<void> {
+  const kept = await heldVolumesOf(context, namespace, set.metadata.uid ?? '');
+  const own = Object.values(copy.claims);
+  if (kept !== undefined) {
+    const { id, createdAt, reason, workload } = kept;
+    const bindings = kept.bindings.filter(({ claim }) => !own.includes(parkedName(nameOf(claim), id)));
+    const rest: VolumeSet = { kind: 'readable', phase: 'kept', namespace, id, createdAt, reason, workload, bindings };
+    await (bindings.length === 0 ? forgetSet(context, kept) : replaceSet(context, rest));
+  }
+  const { labels, ownerReferences } = belongingTo(standby);
+  const annotations = { [RESTORE_ANNOTATION]: record.token };
+  for (const name of own)
+    await context.client.patch({ ...PERSISTENT_VOLUME_CLAIMS, namespace }, name, 'merge', {
+      metadata: { labels: { ...labels, [VOLUME_SET_LABEL]: null }, annotations, ownerReferences },
+    });
+}
+
+/** Ends the phase `leaving`. Unless the other side has claimed the next generation, this side does, and so locks it out. */
+export async function settleDeparture(session: StoreSession): Promise<void> {
+  const { context, store, record } = session;
+  if (record.phase !== 'leaving') return;
+  const { departure } = record;
+  const { set, since, successor, copy } = departure;
+  const own = { from: successor, by: lastingUid(set) ?? '', time: rfc3339(context.clock.now()) };
+  const { by } = await claimAfter(store, nameOf(set), since, own);
+  if (by === own.by) return session.save({ phase: 'returning' });
+  // A standby that was promoted without the end of the log lacks writes, so the volumes stay kept.
+  const follows = by === successor && copy !== undefined;
+  if (follows) await adopt(session, departure, copy);
+  await session.save({ phase: 'following', copy: follows ? copy : undefined });
+}
+
+/** Ends the phase `returning`. It needs no store. */
+export async function comeBack(session: Session): Promise<void> {
+  const { context, record } = session;
+  if (record.phase !== 'returning') return;
+  const set = typed(record.departure.set);
+  context.report({ kind: 'step', step: 'put-back', description: `start sts/${nameOf(set)} again where it was` });
+  await removeAllBut(session, undefined);
+  await undoHold(context, set);
+  await session.save({ phase: 'following' });
+}

@@ -1,0 +1,114 @@
+// Rehearses a promotion on a copy of the standby's volumes, in a restore test.
+
+import { PassThrough } from 'node:stream';
+import { nameSuffix } from '../../../base/random.ts';
+import { rfc3339Micro } from '../../../base/time.ts';
+import { type Context, failedTo, OperationError } from '../../base/context.ts';
+import { nameOf } from '../../workload/objects.ts';
+import type { Member } from '../../workload/transfer/member.ts';
+import { withProgress } from '../../workload/transfer/progress.ts';
+import { withLastMeasured } from '../history/measurement-file.ts';
+import { createMarkers } from '../proof/markers.ts';
+import { Execution } from '../restore/execution.ts';
+import { loaderOf } from '../restore/load.ts';
+import { MODES } from '../restore/mode.ts';
+import { checkSetAside } from '../restore/preflight.ts';
+import type { RestoreOptions } from '../restore/request.ts';
+import type { RestoreResult } from '../restore/result.ts';
+import type { DatabaseRun } from '../restore/run.ts';
+import type { RestoreState } from '../restore/state.ts';
+import { type Step, stepsOf } from '../restore/steps.ts';
+import type { StoredBackup } from '../stored.ts';
+import { catchUp } from './catch-up.ts';
+import { workloadIn } from './follow.ts';
+import { baseOf, plannedRun } from './run.ts';
+import { type Site, type StoreSession, withStoreSession } from './session.ts';
+import { mount } from './volumes.ts';
+
+/** The root of a volume may belong to another user, so only what is in it is copied. */
+const ENTRIES = 'find . -mindepth 1 -maxdepth 1 ! -name lost+found';
+const PACK = `cd "$1" && ${ENTRIES} | tar -cf - -T -`;
+/** An init container may have put an empty database onto the test's new volume. */
+const UNPACK = `mkdir -p "$1" && cd "$1" && ${ENTRIES} -exec rm -rf {} + && tar -xf -`;
+const REPLACED_STEPS = ['checksum', 'load-files', 'check-files', 'load-log'];
+
+async function copyDirectory(context: Context, from: Member, to: Member, path: string): Promise<void> {
+  const stream = new PassThrough();
+  const packing = from.run(['sh', '-c', PACK, 'sh', path], {}, { output: stream }).then(
+    () => void stream.end(),
+    (error: Error) => void stream.destroy(error),
+  );
+  await to.run(['sh', '-c', UNPACK, 'sh', path], {}, { input: withProgress(context, stream) }).finally(() => {
+    stream.destroy();
+    return packing;
+  });
+}
+
+function copyStep(standby: DatabaseRun): Step {
+  const { locations = [] } = standby.stored.backup.status.inventory ?? {};
+  // An outer directory comes first, because it is emptied.
+  const paths = locations.flatMap(({ role, path }) => (role === 'marker' ? [] : path)).sort();
+  return {
+    name: 'load',
+    description: "copy the standby's files",
+    async run(run) {
+      const loader = loaderOf(run as DatabaseRun);
+      for (const path of paths)
+        await copyDirectory(run.context, loaderOf(standby), loader, path).catch(
+          failedTo(run.context, `${path} could not be copied`),
+        );
+      await createMarkers(loader, run.stored.backup.status.inventory?.markers ?? []);
+    },
+  };
+}
+
+/** Creates the test, and copies the standby into it. */
+async function beginTest(outer: Context, session: StoreSession, base: StoredBackup, options: RestoreOptions) {
+  const { copy, planned, obstacle } = await catchUp(session, base, { pauses: true, maySeed: false });
+  if (obstacle !== undefined) throw new OperationError(`the standby does not follow its source: ${obstacle.message}`);
+  const { testIn, queries = [], storageClass = session.standby.spec.storageClass } = options;
+  const namespace = testIn ?? `restore-test-${nameSuffix(outer.random, 8)}`;
+  const pieces = await withLastMeasured(planned.pieces, session.keyFile);
+  const test = await plannedRun(outer, session, base, pieces, { namespace, mode: MODES.test, storageClass });
+  await checkSetAside(outer, test.target, testIn);
+  const run = { ...test, queries, ownsNamespace: testIn === undefined, standby: { span: copy.position.span } };
+  const { loading, starting } = stepsOf(run);
+  const fill = copyStep(await mount(session, planned, copy));
+  const state: RestoreState = {
+    mode: 'test',
+    phase: 'preparing',
+    command: undefined,
+    token: nameSuffix(outer.random, 12),
+    id: copy.id,
+    path: base.address,
+    startedAt: rfc3339Micro(outer.clock.now()),
+    logPieces: pieces.length,
+    recovered: { time: copy.position.holdsUntil },
+    created: [],
+  };
+  const steps = loading.flatMap((step) =>
+    REPLACED_STEPS.includes(step.name) ? [] : step.name === fill.name ? fill : step,
+  );
+  const execution = new Execution({ run, state, loading: steps, starting });
+  await advancing(execution, (steps[steps.indexOf(fill) + 1] ?? starting[0])?.name);
+  return execution;
+}
+
+const advancing = (execution: Execution, before?: string): Promise<void> =>
+  execution.advance(before).catch(async (error: unknown) => {
+    await execution.abort();
+    throw error;
+  });
+
+/** The standby is locked only while it is copied. @throws OperationError; CheckFailed if its data is wrong */
+export async function rehearse(context: Context, site: Site, options: RestoreOptions): Promise<RestoreResult> {
+  const base = await baseOf(site);
+  const locking = { workload: nameOf(workloadIn(base)), waits: true };
+  const execution = await withStoreSession(context, site, locking, (session) =>
+    beginTest(context, session, base, options),
+  );
+  await advancing(execution);
+  const result = await execution.finish();
+  await execution.sweep();
+  return result;
+}
