@@ -16,15 +16,18 @@ import { inspect } from '../why/index.ts';
 import { queryWorkload } from '../workload/advice.ts';
 import { workloadOf } from '../workload/database.ts';
 import { claimIn } from '../workload/pods/claims.ts';
+import { STANDBYS } from '../base/standby.ts';
 import { checkMayLend, lacksShell } from './backup-method.ts';
 import { identify, type Query } from './identify.ts';
 import { accountSecretsOf } from './job-needs.ts';
 import type { ProtectOptions } from './options.ts';
 import type { ProtectFacts } from './plan.ts';
 
+const OWN_KINDS = { DataPolicy: DATA_POLICIES, BackupSchedule: BACKUP_SCHEDULES, Standby: STANDBYS };
+
 export const targetFor = (object: KubeObject): Target =>
   targetOf(object) ?? {
-    ...(object.kind === 'DataPolicy' ? DATA_POLICIES : BACKUP_SCHEDULES),
+    ...OWN_KINDS[object.kind as keyof typeof OWN_KINDS],
     namespace: object.metadata.namespace ?? '',
   };
 
