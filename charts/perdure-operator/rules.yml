@@ -227,3 +227,22 @@ groups:
         annotations:
           summary: "No operator reports on BackupSchedule {{ $labels.namespace }}/{{ $labels.schedule }}"
           runbook_url: docs/alerts.md#backupschedulenotreported
+
+      - alert: StandbyNotCurrent
+        expr: perdure_standby_current == 0
+        for: 10m
+        labels: { severity: critical }
+        annotations:
+          summary: "Standby {{ $labels.namespace }}/{{ $labels.standby }} is not current"
+          description: "kubectl -n {{ $labels.namespace }} describe standby {{ $labels.standby }}"
+          runbook_url: docs/alerts.md#standbynotcurrent
+
+      - alert: StandbyNotReported
+        expr: >-
+          group by (namespace, standby) (last_over_time(perdure_standby_leads[1d]))
+          unless group by (namespace, standby) (perdure_standby_leads)
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "No operator reports on Standby {{ $labels.namespace }}/{{ $labels.standby }}"
+          runbook_url: docs/alerts.md#standbynotreported

@@ -20,6 +20,7 @@ data:
     return { status = ready.status == "True" and "Healthy" or "Progressing", message = ready.message }
 
   resource.customizations.health.perdure.dev_BackupSchedule: *conditions
+  resource.customizations.health.perdure.dev_Standby: *conditions
 
   # This replaces the built-in check for all StatefulSets. Those without a DataPolicy get the same verdicts as before.
   resource.customizations.health.apps_StatefulSet: |

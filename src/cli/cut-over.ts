@@ -32,7 +32,10 @@ export async function runCutOver(name: string, options: CutOverFlags, command: C
         namespace: options.namespace ?? own,
         name,
         onServing: servingHookOf(options.onServing, other),
-        confirm: (steps) => confirmIfInteractive(numbered(steps), yes, given.signal, []),
+        confirm: (steps) =>
+          confirmIfInteractive(numbered(steps), yes, given.signal, [
+            `cut sts/${name} over to ${context ?? kubeconfig}`,
+          ]),
       },
       given,
       { client },

@@ -75,6 +75,7 @@ export const CHANGES: Task = {
       examples: {
         'Promote a follower that has caught up': 'perdure switchover sts/db',
         'Choose the new leader': 'perdure switchover sts/db --to db-1',
+        'Cut over to the standby in another cluster': 'perdure switchover sts/db --context prod --to-context dr',
       },
       exits: EXITS,
     },

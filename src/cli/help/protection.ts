@@ -54,7 +54,9 @@ export const PROTECTION: Task = {
         'Where to restore': '--namespace --name --member --storage-class --size --volume-layout --source-is-gone',
         'Replacing the data of a workload': '--in-place --overwrite --no-safety-copy --old-secrets',
         'Tests and checks': '--test --test-in --query --database --measure --no-start --no-verify',
-        'Recovering a lost cluster': '--protect --protect-store --credentials-secret --identity --store-ca',
+        'Recovering a lost cluster':
+          '--protect --protect-store --credentials-secret --identity --store-ca --on-serving',
+        'A standby in another cluster': '--standby --print-manifests',
         'Single files': '--path --to',
       },
       examples: {
@@ -63,6 +65,7 @@ export const PROTECTION: Task = {
           'perdure restore s3://backups/shop/db -n copy --at 2026-01-15T12:30:00Z',
         'Replace the data, and keep the present volumes': 'perdure restore s3://backups/shop/db -n shop --in-place',
         'Recover in a new cluster, and resume the backups': 'perdure restore s3://backups/shop/db --protect',
+        'Keep a standby in a second cluster': 'perdure restore s3://backups/shop/db --standby --context dr',
       },
       exits: {
         0: 'no check failed, and a test has verified the data',

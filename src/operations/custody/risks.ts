@@ -37,7 +37,7 @@ export const RISKS = {
   },
   'replica-data': {
     harm: 'A replica loses data that the leader lacks.',
-    commands: '`rebuild`, `upgrade`, `migrate`, `restore --in-place`, `volumes use`',
+    commands: '`rebuild`, `upgrade`, `migrate`, `restore --in-place`, `volumes use`, `switchover --to-context`',
   },
   'volatile-data': {
     harm: 'A member stops although some of its data is only in memory or outside its claims, or a restore lacks the rows of unlogged or `MEMORY` tables. It has the effect of `rollout.allowDataLoss` for one run.',
@@ -65,7 +65,7 @@ export const RISKS = {
   },
   'lost-commits': {
     harm: 'A standby replaces a leader that does not answer, although it may lack acknowledged commits. If the old leader still runs, it may go on acknowledging commits until its node reaches the API server again. Its volume is kept. With `protect --no-failover`, a leader that has lost data takes writes again.',
-    commands: '`switchover`, `protect`',
+    commands: '`switchover`, `protect`, `restore --protect`',
   },
   'only-copy': {
     harm: 'Kept volumes are deleted although they may hold the only copy of some data.',
@@ -77,7 +77,7 @@ export const RISKS = {
   },
   'replication-progress': {
     harm: 'PostgreSQL forgets the position of replication origins, logical slots or subscriptions. Logical replication may then skip changes, or apply them twice.',
-    commands: '`upgrade`, `migrate`, `restore --in-place`, `volumes use`',
+    commands: '`upgrade`, `migrate`, `restore --in-place`, `volumes use`, `switchover --to-context`',
   },
   'locked-accounts': {
     harm: 'Some clients can no longer log in, such as those that keep an old password, or accounts of MySQL that use `mysql_native_password`.',
@@ -93,7 +93,7 @@ export const RISKS = {
   },
   'own-credentials': {
     harm: "Your own store credentials are copied into a Secret, where all who can read the namespace's Secrets get them.",
-    commands: '`restore --protect`',
+    commands: '`restore --protect`, `restore --standby`',
   },
   'stored-passwords': {
     harm: 'A file in which a server has stored a password goes to the store unencrypted.',

@@ -19,7 +19,11 @@ const probe = (...command: string[]) => ({ exec: { command }, periodSeconds: 1, 
 function server(container: object, pod = {}) {
   const [service, set] = statefulSet('db', { container, pod: { terminationGracePeriodSeconds: 60, ...pod } });
   set.spec.podManagementPolicy = 'OrderedReady';
-  return [{ apiVersion: 'v1', kind: 'Secret', metadata: { name: 'db' }, stringData: { password: 'first' } }, service, set];
+  return [
+    { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'db' }, stringData: { password: 'first' } },
+    service,
+    set,
+  ];
 }
 
 const postgresql = (image = 'postgres:15') =>
@@ -48,7 +52,12 @@ function mysqlFamily(flavor: 'mariadb' | 'mysql', image: string, args: readonly 
       mv /data/new /data/mysql
     fi
     exec ${flavor}d "$@"`;
-  const common = ['--datadir=/data/mysql', '--socket=/tmp/mysql.sock', '--pid-file=/tmp/mysql.pid', '--skip-name-resolve'];
+  const common = [
+    '--datadir=/data/mysql',
+    '--socket=/tmp/mysql.sock',
+    '--pid-file=/tmp/mysql.pid',
+    '--skip-name-resolve',
+  ];
   const objects = server(
     {
       image,
@@ -63,7 +72,8 @@ function mysqlFamily(flavor: 'mariadb' | 'mysql', image: string, args: readonly 
   return objects;
 }
 
-const mysqlClient = (variable: string) => `MYSQL_PWD=$${variable} mysql --no-defaults -uroot -h 127.0.0.1 -N --unbuffered`;
+const mysqlClient = (variable: string) =>
+  `MYSQL_PWD=$${variable} mysql --no-defaults -uroot -h 127.0.0.1 -N --unbuffered`;
 const OF_MYSQL = {
   create: 'CREATE DATABASE shop; CREATE TABLE shop.writes (n BIGINT PRIMARY KEY);',
   insert: (n: number) => `INSERT INTO shop.writes VALUES (${n}); SELECT ${n};`,
@@ -86,7 +96,12 @@ export const ENGINES = {
   },
   mysql: {
     objects: () =>
-      mysqlFamily('mysql', 'mysql:8.0.33', ['--gtid-mode=ON', '--enforce-gtid-consistency=ON', '--mysqlx=OFF', '--innodb-redo-log-capacity=8M']),
+      mysqlFamily('mysql', 'mysql:8.0.33', [
+        '--gtid-mode=ON',
+        '--enforce-gtid-consistency=ON',
+        '--mysqlx=OFF',
+        '--innodb-redo-log-capacity=8M',
+      ]),
     client: mysqlClient('MYSQL_ROOT_PASSWORD'),
     ...OF_MYSQL,
   },
@@ -139,8 +154,16 @@ export class Pair {
     await this.cloud.listenOn(this.sides[side].host);
     this.#env = this.cloud.env;
     const { AWS_CA_BUNDLE, PERDURE_CA_BUNDLE = AWS_CA_BUNDLE, ...variables } = this.cloud.env;
-    const entries = Object.entries(variables).map(([name, value]) => [name, isFile(value) ? readFileSync(value, 'utf8') : value]);
-    const secret = (name: string, stringData: object) => ({ apiVersion: 'v1', kind: 'Secret', metadata: { name }, stringData });
+    const entries = Object.entries(variables).map(([name, value]) => [
+      name,
+      isFile(value) ? readFileSync(value, 'utf8') : value,
+    ]);
+    const secret = (name: string, stringData: object) => ({
+      apiVersion: 'v1',
+      kind: 'Secret',
+      metadata: { name },
+      stringData,
+    });
     await this.kube(side).apply(
       { apiVersion: 'v1', kind: 'Namespace', metadata: { name: this.namespace } },
       secret('store', Object.fromEntries(entries)),
@@ -153,7 +176,10 @@ export class Pair {
   }
 
   spawn(side: SideName, args: readonly string[], { env = {}, ...options } = {}) {
-    return startCli([...args, '--context', side], { ...options, env: { ...this.#env, KUBECONFIG: this.kubeconfig, ...env } });
+    return startCli([...args, '--context', side], {
+      ...options,
+      env: { ...this.#env, KUBECONFIG: this.kubeconfig, ...env },
+    });
   }
 
   /** Rejects unless the command exits with 0. */
@@ -177,9 +203,21 @@ export class Pair {
   }
 
   protect = (...more: string[]) =>
-    this.run('prod', 'protect', 'sts/db', '-n', this.namespace, '--store', this.store, ...this.access, '--yes', ...more);
+    this.run(
+      'prod',
+      'protect',
+      'sts/db',
+      '-n',
+      this.namespace,
+      '--store',
+      this.store,
+      ...this.access,
+      '--yes',
+      ...more,
+    );
 
-  addStandby = (side: SideName, ...more: string[]) => this.run(side, 'restore', `${this.store}/db`, '--standby', ...this.access, ...more);
+  addStandby = (side: SideName, ...more: string[]) =>
+    this.run(side, 'restore', `${this.store}/db`, '--standby', ...this.access, ...more);
 
   status = async (side: SideName) => (await this.kube(side).json(['get', 'standby', 'db'])).status;
 
@@ -204,7 +242,9 @@ export class Pair {
       const connect = () => {
         if (isStopped) return;
         const exec = ['exec', '-i', 'db-0', '-n', this.namespace, '--', 'sh', '-c', this.engine.client];
-        child = spawn(kubectl.path, ['--kubeconfig', this.sides[side].kubeconfig, ...exec], { stdio: ['pipe', 'pipe', 'ignore'] });
+        child = spawn(kubectl.path, ['--kubeconfig', this.sides[side].kubeconfig, ...exec], {
+          stdio: ['pipe', 'pipe', 'ignore'],
+        });
         child.stdin.on('error', () => {});
         const { stdin } = child;
         const write = () => stdin.write(`${this.engine.insert(++this.#next)}\n`);
@@ -229,7 +269,11 @@ export class Pair {
   }
 
   untilWritten = (side: SideName, since = Date.now()) =>
-    until(`${side} takes writes`, () => this.acknowledged.find((each) => each.side === side && each.time > since), 300_000);
+    until(
+      `${side} takes writes`,
+      () => this.acknowledged.find((each) => each.side === side && each.time > since),
+      300_000,
+    );
 
   /** The acknowledged writes that a side lacks. */
   async lostIn(side: SideName) {
@@ -240,17 +284,24 @@ export class Pair {
 
   /** The sides that have taken writes since a time, in their order, and the longest pause in seconds. */
   since(time: number) {
-    const first = Math.max(0, this.acknowledged.findLastIndex((each) => each.time <= time));
+    const first = Math.max(
+      0,
+      this.acknowledged.findLastIndex((each) => each.time <= time),
+    );
     const writes = this.acknowledged.slice(first);
     return {
       sides: writes.map(({ side }) => side).filter((side, index, all) => side !== all[index - 1]),
-      pause: writes.reduce((most, each, index) => Math.max(most, each.time - (writes[index - 1] ?? each).time), 0) / 1000,
+      pause:
+        writes.reduce((most, each, index) => Math.max(most, each.time - (writes[index - 1] ?? each).time), 0) / 1000,
     };
   }
 
   async describe(): Promise<string> {
-    const show = (side: SideName) => this.kube(side).ok(['get', 'standbys,backupschedules,sts,pods,pvc,cm', '-o', 'wide']);
-    const all = await Promise.all(SIDES.map(async (side) => [side, await show(side), JSON.stringify(await this.status(side).catch(String))]));
+    const show = (side: SideName) =>
+      this.kube(side).ok(['get', 'standbys,backupschedules,sts,pods,pvc,cm', '-o', 'wide']);
+    const all = await Promise.all(
+      SIDES.map(async (side) => [side, await show(side), JSON.stringify(await this.status(side).catch(String))]),
+    );
     return all.flat().join('\n');
   }
 

@@ -7,6 +7,7 @@ import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, OperationError } from '../../base/context.ts';
 import type { PersistentVolumeClaim, StatefulSet } from '../../base/observed.ts';
 import { nullIfMissing, unlessForbidden } from '../../base/reads.ts';
+import { isHeldClaim } from '../../base/standby.ts';
 import { counted, listed } from '../../base/text.ts';
 import { refuseUnlessAccepted } from '../../custody/risks.ts';
 import { warnOfImmutableFields, withPresentFields } from '../../custody/swap/immutable-fields.ts';
@@ -75,6 +76,11 @@ export async function replacedClaims(
 ): Promise<readonly PersistentVolumeClaim[]> {
   const claims = await claimsIn(context, target.namespace);
   const ofDatabase = databaseVolumes(target, backup).flatMap((volume) => claimsFor(target.set, volume, claims));
+  const held = ofDatabase.find(isHeldClaim);
+  if (held !== undefined)
+    throw new OperationError(
+      `nothing was changed: claim ${nameOf(held)} is a placeholder, because the database leads in another cluster. To promote its standby, pass --protect without --in-place. If there is none, delete the ${target.set.kind} and that claim`,
+    );
   return claims.filter(
     (each) => ofDatabase.includes(each) || target.volumes.some(({ claim }) => claim === nameOf(each)),
   );

@@ -4,7 +4,6 @@ import { Readable } from 'node:stream';
 import type { Context } from '../../base/context.ts';
 import type { Piece } from '../../databases/log/method.ts';
 import { endOf, type LogSpan } from '../../databases/log/span.ts';
-import { withProgress } from '../../workload/transfer/progress.ts';
 import type { Backup } from '../format.ts';
 import { completePieces, pieceName } from '../log-pieces.ts';
 import { logSourceOf } from '../log-source.ts';
@@ -60,7 +59,7 @@ export async function shipFinalPiece(run: DatabaseRun, site: Site, previous: Sto
     ...logSourceOf(loader),
     text: (command: readonly string[]) => loader.text(command, locations),
     json: (command: readonly string[]) => loader.json(command, locations),
-    backup: () => withProgress(context, stored.data()),
+    backup: () => stored.data(),
     feed: async (command: readonly string[], input: AsyncIterable<Buffer>) =>
       void (await loader.run(command, locations, { input })),
   };

@@ -62,12 +62,15 @@ export async function sourceStandbyObjects(
   return standbyObjects({ namespace, name, spec, annotations: Object.fromEntries(ofIdentity) });
 }
 
+const leaderOf = async (context: Context, set: StatefulSet) =>
+  openSource({ ...context, report: () => {} }, await workloadOf(context, set));
+
 /** @throws OperationError if stopping the database here would lose something that is in no log, or would get stuck */
 export async function checkCanLeave(context: Context, set: StatefulSet): Promise<void> {
   const { namespace = '' } = set.metadata;
   const missing = await missingPermission(context, namespace);
   if (missing !== undefined) throw new OperationError(`${missing}, which is needed to keep the volumes`);
-  const { profile, commands, member } = await openSource(context, await workloadOf(context, set));
+  const { profile, commands, member } = await leaderOf(context, set);
   const survey = commands.survey && (await surveyOf(member, commands.survey, containerFor(set, profile)!));
   if (survey?.volatile.length)
     refuseUnlessAccepted(
@@ -85,7 +88,7 @@ export async function checkCanLeave(context: Context, set: StatefulSet): Promise
 
 /** A standby replays from the last checkpoint whenever it starts, so a recent one shortens the pause. */
 export async function checkpoint(context: Context, set: StatefulSet): Promise<void> {
-  const { profile, member } = await openSource({ ...context, report: () => {} }, await workloadOf(context, set));
+  const { profile, member } = await leaderOf(context, set);
   if (profile.shutdown !== undefined) await member.text(profile.shutdown.ask);
 }
 
