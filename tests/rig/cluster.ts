@@ -58,18 +58,23 @@ const running = (kubeconfig: string): Cluster => ({
  * Three nodes in three zones, on which DataPolicies are carried out. That is a new Perdure, unless the environment names the test
  * bed (`bed.sh run` does), the data directory of a running Perdure, or upstream's binaries.
  */
-export async function startCluster({
+export async function startCluster(options: ClusterOptions = {}): Promise<Cluster> {
+  const { images } = options;
+  const { PERDURE_BED_STATE: bed, PERDURE_RUNNING: dataDir, PERDURE_UPSTREAM: upstream } = process.env;
+  if (bed) return { ...running(join(bed, 'admin.conf')), storage: { provisioner: 'bed.test/shared' } };
+  if (dataDir) return { ...running(join(dataDir, 'kubeconfig')), dataDir };
+  if (upstream)
+    return (await import('./upstream/start.ts')).startUpstream(upstream, images === undefined ? {} : { images });
+  return startPerdure(options);
+}
+
+export async function startPerdure({
   images,
   excuses,
   hasRealDisks = true,
   isUndisturbed = false,
   flags: more = [],
 }: ClusterOptions = {}): Promise<Cluster> {
-  const { PERDURE_BED_STATE: bed, PERDURE_RUNNING: dataDir, PERDURE_UPSTREAM: upstream } = process.env;
-  if (bed) return { ...running(join(bed, 'admin.conf')), storage: { provisioner: 'bed.test/shared' } };
-  if (dataDir) return { ...running(join(dataDir, 'kubeconfig')), dataDir };
-  if (upstream)
-    return (await import('./upstream/start.ts')).startUpstream(upstream, images === undefined ? {} : { images });
   const perdure = new Perdure();
   const kinds = ['data-policy', 'data-profile'].flatMap((kind) => [
     '-f',

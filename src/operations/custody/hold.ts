@@ -38,7 +38,8 @@ function placeholderFor(name: string, heldAt?: string): PersistentVolumeClaim {
       storageClassName: HELD_CLASS,
       resources: { requests: { storage: '1Gi' } },
     },
-  } as PersistentVolumeClaim;
+    status: {},
+  };
 }
 
 function claimNamesOf(set: StatefulSet): readonly string[] {

@@ -54,10 +54,11 @@ export interface LogCommands {
    */
   readonly batches?: { readonly room: Command; readonly replay: Command };
   /**
-   * Built-in profiles only, for a standby. Both run on the volumes of a stopped server. `end` prints the `term` and the
-   * `position` at which a clean shutdown has ended the log, as JSON. `save` is like the one above.
+   * Built-in profiles only, for a standby. They run on the volumes of a stopped server. `end` prints the `term` and the
+   * `position` at which a clean shutdown has ended the log, as JSON. `save` is like the one above. `follows` fails unless
+   * the server has been a follower in `{term}` until it stopped, or has no data.
    */
-  readonly stopped?: { readonly end: Command; readonly save: Command };
+  readonly stopped?: { readonly end: Command; readonly save: Command; readonly follows: Command };
 }
 
 /** How a database is backed up, restored, verified, and isolated from its source. See docs/backup-profiles.md. */

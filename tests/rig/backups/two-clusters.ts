@@ -7,8 +7,8 @@ import { createInterface } from 'node:readline';
 import { parse } from 'yaml';
 import { startCli } from '../cli.ts';
 import type { EmulatedCloud } from '../clouds/cloud.ts';
-import { kubectl } from '../cluster.ts';
-import { adaptToHost } from '../databases/mysql.ts';
+import { type Cluster, imagesFile, kubectl, startCluster, startPerdure } from '../cluster.ts';
+import { adaptToHost, mariadbImage, mysqlImage } from '../databases/mysql.ts';
 import { Kube } from '../kubectl.ts';
 import { until } from '../waiting.ts';
 import { statefulSet } from './site.ts';
@@ -219,6 +219,10 @@ export class Pair {
   addStandby = (side: SideName, ...more: string[]) =>
     this.run(side, 'restore', `${this.store}/db`, '--standby', ...this.access, ...more);
 
+  /** Without its schedule, a cluster neither writes to the store nor reads it. */
+  suspend = (side: SideName, suspend: boolean) =>
+    this.kube(side).ok(['patch', 'backupschedule', 'db', '--type=merge', '-p', JSON.stringify({ spec: { suspend } })]);
+
   status = async (side: SideName) => (await this.kube(side).json(['get', 'standby', 'db'])).status;
 
   current = async (side: SideName) => (await this.status(side))?.conditions?.find(({ type }) => type === 'Current');
@@ -243,6 +247,7 @@ export class Pair {
         if (isStopped) return;
         const exec = ['exec', '-i', 'db-0', '-n', this.namespace, '--', 'sh', '-c', this.engine.client];
         child = spawn(kubectl.path, ['--kubeconfig', this.sides[side].kubeconfig, ...exec], {
+          env: { ...process.env, GOGC: 'off' },
           stdio: ['pipe', 'pipe', 'ignore'],
         });
         child.stdin.on('error', () => {});
@@ -253,7 +258,7 @@ export class Pair {
           this.acknowledged.push({ n: Number(line), side, time: Date.now() });
           setTimeout(write, 100);
         });
-        child.on('close', () => setTimeout(connect, 700));
+        child.on('close', () => setTimeout(connect, 1000));
         write();
       };
       connect();
@@ -305,14 +310,26 @@ export class Pair {
     return all.flat().join('\n');
   }
 
-  remove(): void {
+  async remove(): Promise<void> {
     this.stopWriting();
+    for (const side of SIDES) await this.kube(side).try(['delete', 'namespace', this.namespace, '--wait=false']);
     rmSync(this.home, { recursive: true, force: true });
   }
 }
 
-/** A cluster of the rig as one side. */
-export async function sideOf({ kube, kubeconfig }: { kube: Kube; kubeconfig: string }): Promise<Side> {
+async function sideOf({ kube, kubeconfig }: Cluster): Promise<Side> {
   const { subsets } = await kube.json(['get', 'endpoints', 'kubernetes', '-n', 'default']);
   return { kubeconfig, host: subsets[0].addresses[0].ip };
+}
+
+/** `prod` is a Perdure. `dr` is whatever `startCluster` gives, which under `bed.sh run` has real kubelets. */
+export async function startSides() {
+  const images = imagesFile('standby', [mariadbImage(), mysqlImage('8.0.33')].filter(Boolean));
+  const [prod, dr] = [await startPerdure({ images }), await startCluster({ images })];
+  return {
+    prod,
+    dr,
+    sides: { prod: await sideOf(prod), dr: await sideOf(dr) },
+    remove: () => Promise.all([prod.remove(), dr.remove()]),
+  };
 }

@@ -151,8 +151,15 @@ export async function takeOver(
   throw contested(store);
 }
 
-export const NO_CONDITIONS =
+const NO_CONDITIONS =
   'does not refuse to overwrite an object on request (a conditional write), so it cannot keep two clusters from both taking over';
+
+/** Call it before anything is stopped or changed for a claim. @throws OperationError if `claimAfter` could not decide */
+export async function checkCanClaim(store: BackupStore): Promise<void> {
+  if (store.enforcesConditions === undefined)
+    throw new OperationError('a standby needs a store in S3, Azure Blob or GCS, which both clusters can reach');
+  if (!(await store.enforcesConditions())) throw new OperationError(`${store.address('')} ${NO_CONDITIONS}`);
+}
 
 /**
  * Lets one of several rivals lead. They have all seen the generation `since`, and the first claim after it that concerns

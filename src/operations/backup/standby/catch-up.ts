@@ -7,7 +7,7 @@ import { counted } from '../../base/text.ts';
 import { addPlaceholders } from '../../custody/hold.ts';
 import { endOf } from '../../databases/log/span.ts';
 import { liveVersionOf } from '../../workload/objects.ts';
-import { type Takeover, takeoversIn } from '../history/takeovers.ts';
+import { checkCanClaim, type Takeover, takeoversIn } from '../history/takeovers.ts';
 import { applyLog } from '../restore/load.ts';
 import type { DatabaseRun } from '../restore/run.ts';
 import { runSteps, stepsOf } from '../restore/steps.ts';
@@ -19,12 +19,12 @@ import type { Copy, Obstacle, Position } from './record.ts';
 import { type Leg, positionOf, type Route, routeFrom } from './route.ts';
 import { lastPieceAt, plannedRun } from './run.ts';
 import type { StoreSession } from './session.ts';
-import { createClaims, expandClaims, hasVolumes, mount, newVolumes, removeAllBut } from './volumes.ts';
+import { createClaims, expandClaims, hasVolumes, mount, newVolumes, type Planned, removeAllBut } from './volumes.ts';
 
 export interface Standing {
   readonly copy: Copy;
   /** Its pieces are the last one that the copy has. */
-  readonly planned: Omit<DatabaseRun, 'journal'>;
+  readonly planned: Planned;
   /** Those that the store had before its log was read. */
   readonly takeovers: readonly Takeover[];
   /** Why the store has later writes than the copy. */
@@ -82,7 +82,7 @@ async function advance(session: StoreSession, run: DatabaseRun, start: Copy, rou
   return copy;
 }
 
-async function follow(session: StoreSession, planned: Standing['planned'], start: Copy, route: Route, pauses: boolean) {
+async function follow(session: StoreSession, planned: Planned, start: Copy, route: Route, pauses: boolean) {
   if (route.end.entry === start.position.entry) return start;
   await expandClaims(session, planned, start);
   // An interrupted replay may still be running in the pod.
@@ -91,7 +91,7 @@ async function follow(session: StoreSession, planned: Standing['planned'], start
   return copy;
 }
 
-async function seed(session: StoreSession, planned: Standing['planned'], route: Route, pauses: boolean): Promise<Copy> {
+async function seed(session: StoreSession, planned: Planned, route: Route, pauses: boolean): Promise<Copy> {
   const { context, record } = session;
   const { backup, name } = planned.stored;
   const position = route.legs[0]!.from;
@@ -114,6 +114,9 @@ async function seed(session: StoreSession, planned: Standing['planned'], route: 
   return copy;
 }
 
+const noLog = ({ address }: StoredBackup): OperationError =>
+  new OperationError(`no log can continue ${address}, which has the latest data in the store`);
+
 async function usableCopy(session: StoreSession): Promise<Copy | undefined> {
   const { copy } = session.record;
   return copy !== undefined && !isSpoiled(copy) && (await hasVolumes(session, copy)) ? copy : undefined;
@@ -129,15 +132,11 @@ async function choose(session: StoreSession, base: StoredBackup, takeovers: read
       : undefined;
   const copy = await usableCopy(session);
   if (copy === undefined) {
-    await session.save({
-      copy: undefined,
-      obstacle: { reason: 'Seeding', message: `it is being loaded from ${address}` },
-    });
+    if (!maySeed) throw new OperationError('the standby has no usable data yet');
+    await session.save({ obstacle: { reason: 'Seeding', message: `it is being loaded from ${address}` } });
     const route = await fresh();
-    if (route !== undefined) return { route, obstacle: route.obstacle };
-    throw new OperationError(
-      maySeed ? `no log can continue ${address}. Protect its source with the log` : 'the standby has no data yet',
-    );
+    if (route === undefined) throw noLog(base);
+    return { route, obstacle: route.obstacle };
   }
   const route = await routeFrom(session, session.record.workload ?? statefulSet, copy.position, takeovers);
   const facts = { base: backup, takeovers, copy, route };
@@ -158,10 +157,12 @@ export async function catchUp(
   { pauses, maySeed }: CatchUp,
 ): Promise<Standing> {
   const { context, store, namespace } = session;
+  // A standby that could not be promoted must never be called current, and no source may stop for it.
+  await checkCanClaim(store);
   const takeovers = await takeoversIn(store, base.backup.spec.statefulSet);
   const chosen = await choose(session, base, takeovers, maySeed);
   const { route } = chosen;
-  if (base.backup.status.log === undefined) throw new OperationError(`no log can continue ${base.address}`);
+  if (base.backup.status.log === undefined) throw noLog(base);
   const last = piecesOf(route).find(({ name }) => name === route.end.entry);
   const planned = await plannedRun(context, session, base, last ? [last] : await lastPieceAt(session, route.end));
   const { set } = planned.target;

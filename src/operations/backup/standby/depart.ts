@@ -1,17 +1,21 @@
 // The source's side of a cut-over. It stops, ships the end of its log, and then learns from the store whether it has become
 // the standby or has to come back.
 
+import { allOf } from '../../../base/promises.ts';
 import { rfc3339 } from '../../../base/time.ts';
 import { PERSISTENT_VOLUME_CLAIMS } from '../../../client/resources.ts';
 import { failedTo, OperationError } from '../../base/context.ts';
+import { ordinalIn } from '../../base/facts/owner.ts';
 import type { StatefulSet } from '../../base/observed.ts';
 import { lastingUid, ORIGINAL_UID_ANNOTATION, RESTORE_ANNOTATION } from '../../base/set-identity.ts';
 import { heldVolumesOf, hold, undoHold } from '../../custody/hold.ts';
-import { parkedName, VOLUME_SET_LABEL, type VolumeSet } from '../../custody/volume-sets/set.ts';
+import { parkedBindings } from '../../custody/swap/bindings.ts';
+import { parkedName, VOLUME_SET_LABEL, type VolumeSet, type WholeSet } from '../../custody/volume-sets/set.ts';
 import { forgetSet, replaceSet } from '../../custody/volume-sets/store.ts';
 import { nameOf, typed } from '../../workload/objects.ts';
 import { templateNames } from '../../workload/volumes.ts';
 import { claimAfter } from '../history/takeovers.ts';
+import { loaderOf, locationsOf } from '../restore/load.ts';
 import { openBackup, type StoredBackup } from '../stored.ts';
 import { formatOf } from './decide.ts';
 import { keepLogFrom } from './marker.ts';
@@ -20,9 +24,36 @@ import { belongingTo, type Copy, type Departure } from './record.ts';
 import { positionOf } from './route.ts';
 import { plannedRun } from './run.ts';
 import type { Session, StoreSession } from './session.ts';
-import { mount, removeAllBut } from './volumes.ts';
+import { mount, type Planned, removeAllBut, unmount, type Volumes } from './volumes.ts';
 
 const REASON = 'it was cut over to another cluster';
+
+function volumesOfMember({ id, workload }: WholeSet, member: string): Volumes {
+  const claims = templateNames(workload).map((template) => [template, parkedName(`${template}-${member}`, id)]);
+  return { id: `${ordinalIn(workload, member)}-${id}`, claims: Object.fromEntries(claims) };
+}
+
+/** A failover manager may promote a follower while the members stop. Its writes would be in no stored log. */
+async function checkOthersFollowed(session: Session, planned: Planned, kept: WholeSet, { backup }: StoredBackup) {
+  const { replicas = 1, ordinals } = kept.workload.spec;
+  const members = Array.from(
+    { length: replicas },
+    (_, index) => `${nameOf(kept.workload)}-${(ordinals?.start ?? 0) + index}`,
+  );
+  const check = async (member: string): Promise<void> => {
+    const { checkFollowed } = planned.target.commands.log!;
+    const volumes = volumesOfMember(kept, member);
+    const isKept = (name: string): boolean => parkedBindings(kept).some(({ claim }) => nameOf(claim) === name);
+    if (!Object.values(volumes.claims).every(isKept)) return;
+    if (checkFollowed === undefined) throw new Error('that cannot be checked');
+    const run = await mount(session, planned, volumes);
+    const text = (command: readonly string[], values = {}) =>
+      loaderOf(run).text(command, { ...locationsOf(run), ...values });
+    await checkFollowed({ text }, backup.status.log!).finally(() => unmount(run));
+  };
+  const others = members.filter((each) => each !== backup.spec.member);
+  await allOf(others.map((each) => check(each).catch(failedTo(session.context, `${each} may have taken writes`))));
+}
 
 /** Takes a database out of service, and returns the piece with the end of its log. `last` is its latest piece. */
 export async function depart(
@@ -43,9 +74,9 @@ export async function depart(
 
   context.report({ kind: 'step', step: 'save-log', description: 'ship the end of its log' });
   const { member } = last.backup.spec;
-  const claims = templateNames(set).map((template) => [template, parkedName(`${template}-${member}`, kept.id)]);
-  const volumes = { id: kept.id, claims: Object.fromEntries(claims) };
-  const saved = await shipFinalPiece(await mount(session, planned, volumes), session, last).catch(
+  const volumes = volumesOfMember(kept, member);
+  const [leader] = await allOf([mount(session, planned, volumes), checkOthersFollowed(session, planned, kept, last)]);
+  const saved = await shipFinalPiece(leader, session, last).catch(
     failedTo(context, `the end of the log of ${member} could not be shipped`),
   );
   const final = await openBackup(store, saved.metadata.name, keyFile);

@@ -2,7 +2,7 @@
 // Every step can be repeated.
 
 import { uuid } from '../../../base/random.ts';
-import { rfc3339 } from '../../../base/time.ts';
+import { parseTime, rfc3339 } from '../../../base/time.ts';
 import { PODS, STATEFUL_SETS } from '../../../client/resources.ts';
 import { isStatus } from '../../../schema/status.ts';
 import { type Context, OperationError } from '../../base/context.ts';
@@ -48,9 +48,7 @@ import type { Copy, Promotion } from './record.ts';
 import { lastPieceAt, plannedRun } from './run.ts';
 import { renewSecrets } from './secrets.ts';
 import type { StoreSession } from './session.ts';
-import { memberClaimName, mount, removeAllBut, unmount } from './volumes.ts';
-
-type Planned = Standing['planned'];
+import { memberClaimName, mount, type Planned, removeAllBut, unmount } from './volumes.ts';
 
 /** Another cluster has claimed the generation first. */
 export class ClaimLost extends OperationError {}
@@ -117,7 +115,8 @@ export async function claimLead(
   const winner = await claimAfter(store, base.backup.spec.statefulSet, since, {
     from: leaderAfter(standing.takeovers, uid),
     by,
-    time: rfc3339(context.clock.now()),
+    // The source's clock may be ahead, and its last piece must not seem to be from after the claim.
+    time: rfc3339(Math.max(context.clock.now(), parseTime(holdsUntil) + 1000)),
     fork: { uid, term: span.term, to: span.to, holdsUntil },
   });
   if (winner.by !== by)
@@ -138,6 +137,11 @@ async function bindVolumes({ context, target: { namespace, set } }: DatabaseRun,
   const { real, placeholders } = await memberClaimsOf(context, namespace, set);
   const isBound = ({ volume }: Binding): boolean => real.some(({ spec }) => spec.volumeName === volume?.name);
   if (!bindings.some(isBound)) {
+    const [other] = real.filter(({ spec }) => spec.volumeName);
+    if (other !== undefined)
+      throw new OperationError(
+        `claim ${nameOf(other)} has got another volume, because its placeholder was deleted. Save what you need of it, and delete it and its StatefulSet`,
+      );
     await retain(context, bindings);
     // A claim that another client creates from now on gets the standby's volume.
     for (const each of bindings) await reserveFor(context, namespace, each);

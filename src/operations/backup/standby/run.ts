@@ -18,11 +18,12 @@ import type { Site } from './session.ts';
 const STANDBY_PENDING_MS = 5 * 60_000;
 
 /** The backup that a restore in a third cluster would take. It describes the database and its manifests. */
-export async function baseOf({ standby, store, keyFile }: Site): Promise<StoredBackup> {
+export async function baseOf({ standby, store, keyFile, history }: Site): Promise<StoredBackup> {
   const { namespace: sourceNamespace } = standby.metadata;
   const choice = {
     backup: { store, name: nameOf(standby) },
     keyFile,
+    history,
     sourceNamespace,
     sourceKind: 'workload',
   } as const;

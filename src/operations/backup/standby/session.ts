@@ -17,6 +17,8 @@ export interface Site {
   readonly standby: Standby;
   readonly store: BackupStore;
   readonly keyFile: string | undefined;
+  /** The user's choice, if the store has several histories under this name. */
+  readonly history?: string | undefined;
 }
 
 export interface Session {

@@ -24,7 +24,7 @@ import { belongingTo, type Copy } from './record.ts';
 import type { Session } from './session.ts';
 
 export type Volumes = Pick<Copy, 'id' | 'claims'>;
-type Planned = Omit<DatabaseRun, 'journal'>;
+export type Planned = Omit<DatabaseRun, 'journal'>;
 
 /** On the loader pod: a digest of its manifest. */
 const MANIFEST_ANNOTATION = 'perdure.dev/manifest';

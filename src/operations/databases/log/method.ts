@@ -131,6 +131,8 @@ export interface LogMethod extends Pick<LogDriver, 'measure'> {
    * Rejects unless the server has shut down cleanly.
    */
   readonly finalPiece?: ((volumes: LogLeader & StoppedAccess, previous: LogSpan) => Promise<Piece>) | undefined;
+  /** Rejects unless another member that has stopped can have taken no writes since this span. */
+  readonly checkFollowed?: ((volumes: Pick<LogLeader, 'text'>, last: LogSpan) => Promise<unknown>) | undefined;
   /** Applies the pieces to a loaded backup. Returns the result, unless it `needsRecover`. */
   apply(target: LogTarget): Promise<Replayed | undefined>;
 }

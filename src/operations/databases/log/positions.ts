@@ -146,5 +146,6 @@ export const logByPositions = (log: LogCommands): LogMethod => ({
   },
   ship: (member, archive) => ship(member, archive, log),
   finalPiece: log.stopped && log.batches && ((volumes, previous) => finalPiece(volumes, previous, log.stopped!)),
+  checkFollowed: log.stopped && ((volumes, { term }) => volumes.text(log.stopped!.follows, { term })),
   apply: (target) => apply(target, log),
 });

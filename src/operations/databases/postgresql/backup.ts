@@ -11,6 +11,7 @@ import countSql from './count.sql?raw' with { type: 'text' };
 import detach from './detach.sh?raw' with { type: 'text' };
 import digestSql from './digest.sql?raw' with { type: 'text' };
 import durableWrite from './durable-write.sh?raw' with { type: 'text' };
+import hasFollowed from './has-followed.sh?raw' with { type: 'text' };
 import holdSql from './hold.sql?raw' with { type: 'text' };
 import { CONVENTIONS } from './images.ts';
 import keepWalSql from './keep-wal.sql?raw' with { type: 'text' };
@@ -114,6 +115,9 @@ case $errors in *'division by zero'*) errors='a row is larger than 4 MiB, or ref
 printf '%s\\n' "$errors" >&2
 exit 1`;
 
+/** pg_basebackup writes the control file last. */
+const UNLESS_EMPTY = '[ -e "$PGDATA/global/pg_control" ] || exit 0';
+
 const login = (password: string, user: string, defaultUser: string) => ({
   passwords: [password],
   users: [user],
@@ -197,6 +201,7 @@ export const postgresqlBackup: BackupProfile = {
     unreplayable: inServer(['LOCATIONS=$1; shift', unreplayable], '{locations}', '{from}', '{term}', '{to}', '{since}'),
     batches: { room: onFiles([`echo $(($(stat -f -c '%a * %S' "$PGDATA/pg_wal/")))`]), replay: recovery('shutdown') },
     stopped: {
+      follows: onFiles([UNLESS_EMPTY, programs, stoppedControl, hasFollowed], '{term}'),
       end: onFiles([programs, stoppedControl, walEnd]),
       save: onFiles([programs, stoppedControl, saveWal], '{fromTerm}', '{from}', '{term}', '{to}'),
     },

@@ -2,7 +2,7 @@
 
 import { NAMESPACES } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
-import { NO_CONDITIONS } from '../../backup/history/takeovers.ts';
+import { checkCanClaim } from '../../backup/history/takeovers.ts';
 import { piecesOfLog } from '../../backup/log-pieces.ts';
 import { findBackup } from '../../backup/restore/find.ts';
 import { savedSchedules } from '../../backup/saved-schedules.ts';
@@ -72,9 +72,7 @@ const LOAD_MS = 24 * 3_600_000;
 
 /** @throws OperationError unless the store has a log to follow, and can decide between two promotions */
 async function checkStore({ store, backup, address }: StoredBackup): Promise<void> {
-  if (store.enforcesConditions === undefined)
-    throw new OperationError('a standby needs a store in S3, Azure Blob or GCS, which both clusters can reach');
-  if (!(await store.enforcesConditions())) throw new OperationError(`${store.address('')} ${NO_CONDITIONS}`);
+  await checkCanClaim(store);
   if ((await piecesOfLog(store, backup)).length === 0)
     throw new OperationError(`no log continues ${address}. Run "perdure protect" on its source, which ships the log`);
 }

@@ -24,6 +24,7 @@ import { workloadOf } from '../../workload/database.ts';
 import { nameOf } from '../../workload/objects.ts';
 import { backsUp } from '../../workload/schedules.ts';
 import { surveyOf } from '../../workload/survey.ts';
+import { firstMember } from '../../workload/workload.ts';
 import { isSameStore, standbyOf } from './find.ts';
 import { standbyObjects } from './objects.ts';
 
@@ -71,6 +72,11 @@ export async function checkCanLeave(context: Context, set: StatefulSet): Promise
   const missing = await missingPermission(context, namespace);
   if (missing !== undefined) throw new OperationError(`${missing}, which is needed to keep the volumes`);
   const { profile, commands, member } = await leaderOf(context, set);
+  // The members stop from the last to the first, so a failover manager would promote one that is still running.
+  if (member.name !== firstMember(set))
+    throw new OperationError(
+      `${member.name} leads. Make the first member lead: perdure switchover sts/${nameOf(set)} --to ${firstMember(set)} -n ${namespace}`,
+    );
   const survey = commands.survey && (await surveyOf(member, commands.survey, containerFor(set, profile)!));
   if (survey?.volatile.length)
     refuseUnlessAccepted(
@@ -92,10 +98,14 @@ export async function checkpoint(context: Context, set: StatefulSet): Promise<vo
   if (profile.shutdown !== undefined) await member.text(profile.shutdown.ask);
 }
 
-export async function shipLog(context: Context, { store, keyFile }: Site, subject: Subject): Promise<StoredBackup> {
+export async function shipLog(
+  context: Context,
+  { store, keyFile }: Site,
+  { namespace, name }: Subject,
+): Promise<StoredBackup> {
   const { client, clock, random, signal } = context;
   const { metadata } = await backupLog(
-    { ...subject, store, keyFile, measure: false },
+    { namespace, name, store, keyFile, measure: false },
     { client, clock, random, signal },
   );
   return openBackup(store, metadata.name, keyFile);

@@ -24,6 +24,7 @@ import {
   OperationError,
   type PlannedStep,
 } from '../../base/context.ts';
+import { HELD_CLASS } from '../../base/standby.ts';
 import { shellQuote } from '../../base/text.ts';
 import { accepting, refuseUnlessAccepted } from '../../custody/risks.ts';
 import type { RecoverOptions, RecoveryPlan } from '../recovery-plan.ts';
@@ -59,10 +60,9 @@ export async function findStandby(context: Context, options: RecoverOptions): Pr
   const standby = await standbyOf(context, namespace, described.spec.statefulSet);
   if (standby === undefined || !isSameStore(standby.spec.store, store.address(''))) return undefined;
   const { at, asOf, history, protectStore, member, sizes, oldSecrets, keyFile } = options;
-  const asksForOther =
-    isNamed || (at ?? asOf ?? history ?? protectStore ?? member ?? sizes ?? oldSecrets) !== undefined;
+  const asksForOther = isNamed || (at ?? asOf ?? protectStore ?? member ?? sizes ?? oldSecrets) !== undefined;
   const record = await readRecord(context, standby);
-  const site = { standby, store, keyFile };
+  const site = { standby, store, keyFile, history };
   const base = await baseOf(site);
   const isSettled = [undefined, 'following', 'leading'].includes(record?.phase);
   const occupant = isSettled ? await occupantOf(context, site, base) : 'none';
@@ -91,11 +91,15 @@ function checkNoRival(context: Context, { takeovers, copy }: Standing): void {
 
 async function checkedStanding(session: StoreSession, base: StoredBackup): Promise<Standing> {
   const { context } = session;
+  const withoutStandby = (why: string): OperationError =>
+    new OperationError(
+      `the standby cannot be promoted: ${why}. To restore without it, delete the Standby, and the claims of the class ${HELD_CLASS} with any StatefulSet that waits for them`,
+    );
+  if (base.backup.status.log === undefined) throw withoutStandby(`no log can continue ${base.address}`);
   const standing = await catchUp(session, base, { pauses: false, maySeed: true });
   const { obstacle, copy } = standing;
   checkNoRival(context, standing);
-  if (obstacle?.reason === 'SourceChanged')
-    throw new OperationError(`the standby cannot be promoted: ${obstacle.message}`);
+  if (obstacle?.reason === 'SourceChanged') throw withoutStandby(obstacle.message);
   if (obstacle !== undefined)
     refuseUnlessAccepted(
       context,

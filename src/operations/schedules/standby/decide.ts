@@ -124,7 +124,8 @@ export function decideStandby(snapshot: StandbySnapshot): {
   const { metadata, spec, status: before = {} } = standby;
   const ended = settled(snapshot);
   const role = roleOf(ended, snapshot);
-  const holdsUntil = role === 'Leader' ? undefined : record?.copy?.position.holdsUntil;
+  const hasNoData = role === 'Leader' || record?.obstacle?.reason === 'Seeding';
+  const holdsUntil = hasNoData ? undefined : record?.copy?.position.holdsUntil;
   const observed = { ...ended, ...(role && { role }), holdsUntil };
   const { status: current, ...readiness } = verdictOf(snapshot, observed);
   const isRunning = observed.run !== undefined && observed.run.endedAt === undefined;

@@ -1,0 +1,135 @@
+// A database that goes to a second cluster and back, and that is lost. Each database uses another cloud's emulator.
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect } from 'vitest';
+import { canRun } from '../rig/backups/site.ts';
+import { ENGINES, Pair, type SideName, startSides } from '../rig/backups/two-clusters.ts';
+import { EmulatedCloud, hasEmulator } from '../rig/clouds/cloud.ts';
+import { steps } from '../rig/steps.ts';
+import { until } from '../rig/waiting.ts';
+
+const CASES = [
+  ['postgresql', 's3'],
+  ['mariadb', 'azure'],
+  ['mysql', 'gcs'],
+].filter(([name]) => process.env.PERDURE_DATABASES?.split(',').includes(name) ?? true);
+
+const say = (text: string) => process.stdout.write(`${text}\n`);
+
+describe.skipIf(!canRun)('a standby in another cluster', () => {
+  let clusters: Awaited<ReturnType<typeof startSides>>;
+  beforeAll(async () => {
+    clusters = await startSides();
+  });
+  afterAll(() => clusters?.remove());
+
+  for (const [name, cloudName] of CASES)
+    describe.skipIf(!hasEmulator(cloudName))(`of ${name}, through ${cloudName}`, () => {
+      const cloud = new EmulatedCloud(cloudName);
+      let pair: Pair;
+      const step = steps(() => pair.describe());
+      const volumes = async () => [await pair.volumes('prod'), await pair.volumes('dr')];
+
+      beforeAll(async () => {
+        await cloud.start();
+        pair = new Pair(name, ENGINES[name], cloud, clusters.sides);
+        await pair.install();
+        pair.startWriting();
+      });
+      afterAll(async () => {
+        await pair?.remove();
+        cloud.stop();
+      });
+
+      step('is loaded, and takes no writes', async () => {
+        await pair.protect();
+        await pair.addStandby('dr');
+        expect(pair.since(0).sides).toEqual(['prod']);
+      });
+
+      step('is rehearsed on a copy', async () => {
+        const before = await volumes();
+        await pair.run('dr', 'restore', `${pair.store}/db`, '--key-file', pair.keyFile, '--protect', '--test');
+        expect(await volumes()).toEqual(before);
+      });
+
+      for (const [index, to] of (['dr', 'prod', 'dr', 'prod'] as SideName[]).entries())
+        step(`takes over in ${to} without a loss or a copy (${index + 1})`, async () => {
+          const from = to === 'dr' ? 'prod' : 'dr';
+          const [before, began, hooked] = [await volumes(), Date.now(), join(pair.home, `hook-${index}-`)];
+          await pair.run(from, ...pair.switchover(to), '--on-serving', `touch ${hooked}$PERDURE_CONTEXT`);
+          await pair.untilWritten(to);
+          const { sides, pause } = pair.since(began);
+          say(`${name}: a pause of ${pause} s, and ${pair.acknowledged.length} writes so far`);
+          expect({ sides, lost: await pair.lostIn(to) }).toEqual({ sides: [from, to], lost: [] });
+          expect(await volumes()).toEqual(before);
+          expect(existsSync(hooked + to)).toBe(true);
+        });
+
+      step('follows on the old volumes', async () => {
+        const before = await volumes();
+        await pair.untilCaughtUp('dr');
+        expect(await volumes()).toEqual(before);
+      });
+
+      let lost: Awaited<ReturnType<Pair['lostIn']>>;
+
+      step('is promoted once its source is cut off from the store', async () => {
+        const recover = ['restore', `${pair.store}/db`, '--key-file', pair.keyFile, '--protect'];
+        const holdsUntil = async () =>
+          (await pair.kube('prod').json(['get', 'backupschedule', 'db'])).status.holdsUntil;
+        const before = await holdsUntil();
+        const shipped = await until(
+          'the log is shipped',
+          async () => (await holdsUntil()) !== before && holdsUntil(),
+          200_000,
+        );
+        await until(
+          'the next run is near, which is the worst moment',
+          () => Date.now() > Date.parse(shipped) + 52_000,
+          90_000,
+        );
+        await pair.suspend('prod', true);
+        const lostAt = Date.now();
+        // The last cut-over is recent.
+        await expect(pair.run('dr', ...recover, '--source-is-gone')).rejects.toThrow('--accept lost-commits');
+        await pair.run('dr', ...recover, '--source-is-gone', '--accept', 'lost-commits');
+        lost = await pair.lostIn('dr');
+        say(`${name}: ${(lostAt - lost[0].time) / 1000} s of writes are missing`);
+        const firstLost = pair.acknowledged.indexOf(lost[0]);
+        expect(lost[0].time).toBeGreaterThanOrEqual(Date.parse(shipped));
+        expect(
+          pair.acknowledged
+            .slice(firstLost)
+            .filter(({ side }) => side === 'prod')
+            .slice(0, lost.length),
+        ).toEqual(lost);
+      });
+
+      step('holds the source when that returns, and keeps its writes', async () => {
+        const before = await pair.volumes('prod');
+        await pair.suspend('prod', false);
+        const kept = () => pair.spawn('prod', ['volumes', 'kept', '-n', name]).done.then(({ stdout }) => stdout);
+        await until('it is held', async () => (await kept()).includes('only on these volumes'), 300_000);
+        await until(
+          'the hold has finished',
+          async () => (await pair.kube('prod').json(['get', 'sts', 'db'])).spec.replicas === 0,
+        );
+        const heldAt = Date.now();
+        await pair
+          .kube('prod')
+          .ok(['scale', 'sts/db', '--replicas=1'])
+          .catch(() => {});
+        await pair.untilCaughtUp('prod');
+        expect(pair.since(heldAt + 5000).sides).toEqual(['dr']);
+        expect(await pair.volumes('prod')).toEqual(expect.arrayContaining(before));
+      });
+
+      step('goes back to the old cluster', async () => {
+        const forked = await pair.lostIn('dr');
+        await pair.run('dr', ...pair.switchover('prod'));
+        await pair.untilWritten('prod');
+        expect(await pair.lostIn('prod')).toEqual(forked);
+      });
+    });
+});
