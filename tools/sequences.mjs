@@ -1,7 +1,9 @@
 // `npm run test:sequences -- --first N --seeds M`: searches for a sequence of commands and faults that loses data.
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { readFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { PLANTED, withBug } from '../tests/sequences/planted.mjs';
 import { root } from './prepare.mjs';
@@ -29,4 +31,8 @@ const id = valueFor('--plant');
 if (id !== undefined && !Object.hasOwn(PLANTED, id))
   throw new Error(`choose one of ${Object.keys(PLANTED).join(', ')}`);
 const edit = id && ((path) => withBug(PLANTED[id], path, () => readFileSync(path, 'utf8')));
+// A command that the search kills cannot delete its temporary files.
+const scratch = mkdtempSync(join(tmpdir(), 'perdure-sequences-'));
+process.env.TMPDIR = scratch;
+process.on('exit', () => rmSync(scratch, { recursive: true, force: true }));
 await runBundled('tests/sequences/main.ts', asked, edit);

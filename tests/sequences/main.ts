@@ -24,6 +24,7 @@ const { values: options } = parseArgs({
     'keep-going': { type: 'boolean' },
     'no-shrink': { type: 'boolean' },
     history: { type: 'boolean' },
+    standbys: { type: 'boolean' },
     migrations: { type: 'boolean' },
     failovers: { type: 'boolean' },
     stride: { type: 'string', default: '1' },
@@ -37,7 +38,7 @@ const trace = options.trace ? console.log : undefined;
 // Every 404 is an Error, and capturing their stacks is slow.
 if (!options.replay) Error.stackTraceLimit = 0;
 const bug = options.plant && PLANTED[options.plant];
-const isHistory = options.history || /hasLog/.test(options.replay ?? bug?.needs.source);
+const isHistory = options.history || options.standbys || /hasLog/.test(options.replay ?? bug?.needs.source);
 const isMigration = options.migrations || /migrates/.test(options.replay ?? bug?.needs.source);
 const isFailover = options.failovers || /failsOver/.test(options.replay ?? bug?.needs.source);
 
@@ -69,7 +70,7 @@ function count(outcomes) {
 const seeds =
   options.only?.split(',').map(Number) ??
   Array.from({ length: Number(options.seeds) }, (_, at) => Number(options.first) + at);
-const generated = seeds.map((seed) => draw(seed));
+const generated = seeds.map((seed) => draw(seed)).filter(({ setup }) => !options.standbys || setup.hasStandby);
 
 const jobsWith = (pattern) => FAULTY_JOBS.filter(({ title }) => pattern.test(title));
 const SAMPLE_OF_JOBS = /"nth":1,"afterMs":(0|300)}|restore.*"at":(4|50)}/;
@@ -90,7 +91,7 @@ function chosen() {
     isOfMode,
   );
   if (options.written) return written.filter(({ title }) => new RegExp(options.written).test(title));
-  return options.only || options.first !== '1' ? generated : [...written, ...generated];
+  return options.only || options.standbys || options.first !== '1' ? generated : [...written, ...generated];
 }
 
 for (const sequence of chosen()) {

@@ -1,6 +1,7 @@
 // Runs one sequence in the simulator, and returns what happened to each command and the first violation.
 import { acceptanceIn, adviceIn, backUp, commandOf } from './commands.ts';
 import { runHistory } from './history/run.ts';
+import { runStandbys } from './history/standby/run.ts';
 import { runAsJob } from './job.ts';
 import { recoverDead } from './operator.ts';
 import { Process } from './process.ts';
@@ -329,6 +330,7 @@ export class Sequence {
 }
 
 export async function runSequence({ seed, setup, steps }, trace = undefined) {
+  if (setup.hasStandby) return runStandbys({ seed, setup, steps }, trace);
   if (setup.hasLog) return runHistory({ seed, setup, steps }, trace);
   // The quota controller runs only if the controllers watch every kind, which takes time.
   const scene = await Scene.start(seed, setup, trace, { everyKind: JSON.stringify(steps).includes('fill-quota') });
@@ -350,7 +352,7 @@ export async function shrink(sequence, rule, run = runSequence) {
     ...steps.map((_, at) => ({ steps: steps.toSpliced(at, 1) })).reverse(),
     ...steps.flatMap(({ fault, ...step }, at) => (fault ? { steps: steps.with(at, step) } : [])),
     ...Object.keys(setup).flatMap((key) =>
-      setup[key] === true && !['hasLog', 'migrates', 'failsOver'].includes(key)
+      setup[key] === true && !['hasLog', 'hasStandby', 'migrates', 'failsOver'].includes(key)
         ? { setup: { ...setup, [key]: false } }
         : [],
     ),

@@ -1,5 +1,6 @@
 // Draws a sequence of backups, log runs, restores and mishaps.
 import { SeededRandom } from '../../../src/simulator/time/seeded-random.ts';
+import { generateStandbys, STANDBY_COMMANDS } from './standby/generate.ts';
 
 const WEIGHTS = {
   commands: { backup: 10, log: 20, prune: 1, volumes: 1, 'in-place': 2, 'after-loss': 2, recreate: 1 },
@@ -14,7 +15,7 @@ const WEIGHTS = {
     reinstall: 1,
   },
 };
-export const HISTORY_COMMANDS = Object.keys(WEIGHTS.commands);
+export const HISTORY_COMMANDS = [...Object.keys(WEIGHTS.commands), ...STANDBY_COMMANDS];
 const copies = (weights, field) =>
   Object.entries(weights).flatMap(([name, count]) => Array(count).fill({ [field]: name }));
 const STEPS = [...copies(WEIGHTS.commands, 'command'), ...copies(WEIGHTS.actions, 'action')];
@@ -22,6 +23,7 @@ const STEPS = [...copies(WEIGHTS.commands, 'command'), ...copies(WEIGHTS.actions
 const FAULTS = ['kill', 'store-fails', 'log', 'backup'];
 
 export function generateHistory(seed) {
+  if (seed % 4 === 0) return generateStandbys(seed);
   const random = new SeededRandom(seed).fork('history');
   const below = (count) => Math.floor(random.float() * count);
   const draw = (step) => {

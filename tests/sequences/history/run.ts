@@ -11,7 +11,7 @@ import { NAMESPACE as namespace } from '../database.ts';
 import { Process } from '../process.ts';
 import { Scene } from '../scene.ts';
 import { loadLog, replay, timeText } from './model.ts';
-import { addNamesake, addReplacement, damage, NAMESAKE, namesIn, rot, rowsIn, viewOf } from './store.ts';
+import { addNamesake, addReplacement, damage, NAMESAKE, namesIn, rot, rowsIn, textOf, viewOf } from './store.ts';
 
 const RULES = [
   { owner: 'schedule/hourly', keep: 1 },
@@ -22,12 +22,6 @@ const RULES = [
 const KEY_FILES = [[0], [1], [2], [0, 1], [1, 2], [0, 1, 2]].map((each) => keyFileWith(...each));
 const STEP_MS = 4000;
 const covers = (windows, time) => windows.some(({ from, until }) => from <= time && time <= until);
-
-async function textOf(stored) {
-  let text = '';
-  for await (const chunk of stored.data()) text += chunk;
-  return text;
-}
 
 class HistorySequence {
   outcomes = [];

@@ -28,6 +28,12 @@ export function viewOf(store, beforeWrite) {
   };
 }
 
+export async function textOf(stored) {
+  let text = '';
+  for await (const chunk of stored.data()) text += chunk;
+  return text;
+}
+
 export const namesIn = ({ files }, pattern) =>
   [...files.keys()]
     .filter((path) => pattern.test(path) && path.endsWith('/backup.yaml'))
