@@ -2,12 +2,12 @@
 import { execFileSync } from 'node:child_process';
 import { loadavg } from 'node:os';
 import { afterAll, expect, it } from 'vitest';
-import { postgres } from '../../tests/rig/backups/postgres.ts';
-import { claimTemplate, minioPath, resticPath, S3_KEYS, Site } from '../../tests/rig/backups/site.ts';
+import { minioPath, resticPath, S3_KEYS, Site } from '../../tests/rig/backups/site.ts';
 import { installStockOperator } from '../../tests/rig/backups/stock-operator.ts';
-import { psql, rows, sh, WORKLOADS } from '../../tests/rig/backups/transfers.ts';
+import { psql, sh, WORKLOADS } from '../../tests/rig/backups/transfers.ts';
 import { startCli } from '../../tests/rig/cli.ts';
 import { fromConda } from '../../tests/rig/images/releases.ts';
+import { archiveWith, backUpWithBackRest, database, fill, restoreWithBackRest } from './back-rest.ts';
 import { cpuSeconds } from './cpu.ts';
 
 const GIGABYTES = Number.parseFloat(process.env.PERDURE_BENCH_GB ?? '1.5');
@@ -29,49 +29,6 @@ async function perdure(...args: string[]) {
   const { code, stdout, stderr } = await done;
   expect(code, stderr + stdout).toBe(0);
   return JSON.parse(stdout);
-}
-
-function database(...settings: string[]) {
-  const [service, set] = postgres('db');
-  set.spec.volumeClaimTemplates = [claimTemplate('data', '50Gi')];
-  set.spec.template.spec.securityContext = { runAsUser: 999, runAsGroup: 999, fsGroup: 999 };
-  set.spec.template.spec.containers[0].args = ['postgres', '-cautovacuum=off', '-cmax_wal_size=512MB', ...settings];
-  return [service, set];
-}
-
-function backRestSettings(): string[][] {
-  const { hostname, port } = new URL(site.env.AWS_ENDPOINT_URL);
-  const repository = `TYPE=s3 PATH=/rest S3_BUCKET=backups S3_REGION=us-east-1 S3_URI_STYLE=path S3_ENDPOINT=${hostname} STORAGE_PORT=${port}
-    STORAGE_VERIFY_TLS=n S3_KEY=${S3_KEYS.AWS_ACCESS_KEY_ID} S3_KEY_SECRET=${S3_KEYS.AWS_SECRET_ACCESS_KEY}`;
-  const others = `CONFIG=/dev/null STANZA=db LOG_LEVEL_FILE=off LOCK_PATH=/tmp SPOOL_PATH=/tmp PG1_PATH=/data/pg PG1_USER=postgres
-    PROCESS_MAX=2 COMPRESS_TYPE=zst COMPRESS_LEVEL=1`;
-  return `${repository.replace(/\S+/g, 'REPO1_$&')} ${others}`
-    .split(/\s+/)
-    .map((each) => `PGBACKREST_${each}`.split('='));
-}
-
-const archiveWith = (command: string) =>
-  sh(shop, psql(`alter system set archive_command = '${command}'`, 'select pg_reload_conf()'));
-
-async function backUpWithBackRest(): Promise<void> {
-  const program = `${backRestSettings()
-    .map((each) => each.join('='))
-    .join(' ')} pgbackrest`;
-  await sh(shop, `${program} stanza-create`);
-  await archiveWith(`${program} archive-push %p`);
-  await sh(shop, `${program} --start-fast backup`);
-  await archiveWith('true');
-}
-
-/** As an operator does it: a new StatefulSet, whose init container restores onto its new claim. */
-async function restoreWithBackRest(namespace: string): Promise<void> {
-  const [service, set] = database();
-  const { spec } = set.spec.template;
-  const [{ image, env, volumeMounts }] = spec.containers;
-  env.push(...backRestSettings().map(([name, value]) => ({ name, value })));
-  const command = ['pgbackrest', '--type=immediate', '--target-action=promote', 'restore'];
-  spec.initContainers = [{ name: 'restore', image, env, volumeMounts, command }];
-  await site.in(namespace).apply({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } }, service, set);
 }
 
 /** Both tools are timed from outside, from their start until the Ready member answers as a primary. */
@@ -124,27 +81,22 @@ it(`PostgreSQL, ${GIGABYTES} GB`, { timeout: 7_200_000 }, async () => {
     { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'store' }, stringData },
     ...database('-carchive_mode=on'),
   ]);
-  await archiveWith('true');
-  // Seven rows fill a page of 8,192 bytes.
-  const thousands = Math.round((GIGABYTES * 7e6) / 8192);
-  const copy = psql(
-    'begin',
-    'create table t (n serial, v text)',
-    'copy t (v) from stdin (freeze)',
-    'commit',
-    'checkpoint',
-  );
-  await sh(shop, `${rows(thousands)} | ${copy}`);
+  await archiveWith(shop, 'true');
+  const thousands = await fill(shop, GIGABYTES);
 
   await perdure('protect', 'sts/db', '-n', 'shop', '--store', store, '--credentials-secret=store', '--no-log', '--yes');
   await shop.ok(['patch', 'backupschedule/db', '--type=merge', '-p', '{"spec":{"test":null}}']);
   expect(await increment('adjacent', `n > ${thousands * 990}`)).toBeLessThan(0.05);
 
-  await backUpWithBackRest();
+  await backUpWithBackRest(shop, site.env.AWS_ENDPOINT_URL);
   await perdure('backup', 'sts/db', 's3://backups/full', '-n', 'shop');
   const digest = await sh(shop, WORKLOADS.postgresql.digest);
   for (let round = 0; round < ROUNDS; round++) {
-    const other = await timeToFirstQuery('pgBackRest', restoreWithBackRest, digest);
+    const other = await timeToFirstQuery(
+      'pgBackRest',
+      (namespace) => restoreWithBackRest(site.in(namespace), site.env.AWS_ENDPOINT_URL),
+      digest,
+    );
     for (const [name, from] of Object.entries({ restic: store, bucket: 's3://backups/full' })) {
       const own = await timeToFirstQuery(
         name,

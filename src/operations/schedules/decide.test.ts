@@ -414,3 +414,15 @@ it('is not verified by the test of another major version, and asks for a new one
   expect(backUp(1, '16')).toEqual(['TestPassed', false]);
   expect(backUp(2, '17')).toEqual(['NoTestYet', true]);
 });
+
+it('ships the log every minute while a run has seen a standby, and at its own times afterwards', () => {
+  const { decide, end, task } = scheduleWith({ backup: { schedule: '0 2 * * *' }, log: { schedule: '*/10 * * * *' } });
+  const standbyUntil = rfc3339(START + 3.5 * MINUTE);
+  decide(0);
+  end(0, 'backup', 'succeeded', { standbyUntil });
+  const runs = Array.from({ length: 20 }, (_, index) => index + 1).filter((minutes) => {
+    decide(minutes * MINUTE);
+    return task('log').active && end(minutes * MINUTE, 'log', 'succeeded', { standbyUntil });
+  });
+  expect(runs).toEqual([1, 2, 3, 10, 20]);
+});

@@ -125,6 +125,8 @@ export class Pair {
   readonly kubeconfig = join(this.home, 'kubeconfig');
   readonly keyFile = join(this.home, 'key.txt');
   readonly store: string;
+  /** A migration changes it. */
+  workload = 'db';
   /** In the order of their arrival. */
   readonly acknowledged: { n: number; side: SideName; time: number }[] = [];
   #env: Record<string, string>;
@@ -190,10 +192,12 @@ export class Pair {
     return output;
   }
 
-  switchover = (to: SideName) => ['switchover', 'sts/db', '-n', this.namespace, '--to-context', to];
+  switchover = (to: SideName) => ['switchover', `sts/${this.workload}`, '-n', this.namespace, '--to-context', to];
 
   sql = async (side: SideName, input: string) =>
-    (await this.kube(side).ok(['exec', '-i', 'db-0', '--', 'sh', '-c', this.engine.client], { input })).trim();
+    (
+      await this.kube(side).ok(['exec', '-i', `${this.workload}-0`, '--', 'sh', '-c', this.engine.client], { input })
+    ).trim();
 
   async install(objects: readonly object[] = this.engine.objects()): Promise<void> {
     for (const side of SIDES) await this.prepare(side);
@@ -223,7 +227,7 @@ export class Pair {
   suspend = (side: SideName, suspend: boolean) =>
     this.kube(side).ok(['patch', 'backupschedule', 'db', '--type=merge', '-p', JSON.stringify({ spec: { suspend } })]);
 
-  status = async (side: SideName) => (await this.kube(side).json(['get', 'standby', 'db'])).status;
+  status = async (side: SideName) => (await this.kube(side).json(['get', 'standbys'])).items[0]?.status;
 
   current = async (side: SideName) => (await this.status(side))?.conditions?.find(({ type }) => type === 'Current');
 
@@ -245,7 +249,7 @@ export class Pair {
       let [child, isStopped] = [undefined, false];
       const connect = () => {
         if (isStopped) return;
-        const exec = ['exec', '-i', 'db-0', '-n', this.namespace, '--', 'sh', '-c', this.engine.client];
+        const exec = ['exec', '-i', `${this.workload}-0`, '-n', this.namespace, '--', 'sh', '-c', this.engine.client];
         child = spawn(kubectl.path, ['--kubeconfig', this.sides[side].kubeconfig, ...exec], {
           env: { ...process.env, GOGC: 'off' },
           stdio: ['pipe', 'pipe', 'ignore'],

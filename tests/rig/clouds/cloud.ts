@@ -14,7 +14,7 @@ import { type Layer, startFront } from './front.ts';
 export const CLOUDS = (process.env.PERDURE_CLOUDS?.split(',') ?? Object.keys(EMULATORS)) as Cloud[];
 export const hasEmulator = (cloud: Cloud): boolean => EMULATORS[cloud].program() !== null;
 
-async function freePort(): Promise<number> {
+export async function freePort(): Promise<number> {
   const server = createServer();
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const { port } = server.address();

@@ -1,0 +1,63 @@
+// The database of the benchmarks of restores, and pgBackRest as they run it.
+import { postgres } from '../../tests/rig/backups/postgres.ts';
+import { claimTemplate, S3_KEYS } from '../../tests/rig/backups/site.ts';
+import { psql, rows, sh } from '../../tests/rig/backups/transfers.ts';
+import type { Kube } from '../../tests/rig/kubectl.ts';
+
+export function database(...settings: string[]) {
+  const [service, set] = postgres('db');
+  set.spec.volumeClaimTemplates = [claimTemplate('data', '50Gi')];
+  set.spec.template.spec.securityContext = { runAsUser: 999, runAsGroup: 999, fsGroup: 999 };
+  set.spec.template.spec.containers[0].args = ['postgres', '-cautovacuum=off', '-cmax_wal_size=512MB', ...settings];
+  return [service, set];
+}
+
+function backRestSettings(endpoint: string): string[][] {
+  const { hostname, port } = new URL(endpoint);
+  const repository = `TYPE=s3 PATH=/rest S3_BUCKET=backups S3_REGION=us-east-1 S3_URI_STYLE=path S3_ENDPOINT=${hostname} STORAGE_PORT=${port}
+    STORAGE_VERIFY_TLS=n S3_KEY=${S3_KEYS.AWS_ACCESS_KEY_ID} S3_KEY_SECRET=${S3_KEYS.AWS_SECRET_ACCESS_KEY}`;
+  const others = `CONFIG=/dev/null STANZA=db LOG_LEVEL_FILE=off LOCK_PATH=/tmp SPOOL_PATH=/tmp PG1_PATH=/data/pg PG1_USER=postgres
+    PROCESS_MAX=2 COMPRESS_TYPE=zst COMPRESS_LEVEL=1`;
+  return `${repository.replace(/\S+/g, 'REPO1_$&')} ${others}`
+    .split(/\s+/)
+    .map((each) => `PGBACKREST_${each}`.split('='));
+}
+
+export const archiveWith = (shop: Kube, command: string) =>
+  sh(shop, psql(`alter system set archive_command = '${command}'`, 'select pg_reload_conf()'));
+
+export async function backUpWithBackRest(shop: Kube, endpoint: string): Promise<void> {
+  const program = `${backRestSettings(endpoint)
+    .map((each) => each.join('='))
+    .join(' ')} pgbackrest`;
+  await sh(shop, `${program} stanza-create`);
+  await archiveWith(shop, `${program} archive-push %p`);
+  await sh(shop, `${program} --start-fast backup`);
+  await archiveWith(shop, 'true');
+}
+
+/** As an operator does it: a new StatefulSet, whose init container restores onto its new claim. */
+export async function restoreWithBackRest(kube: Kube, endpoint: string): Promise<void> {
+  const [service, set] = database();
+  const { spec } = set.spec.template;
+  const [{ image, env, volumeMounts }] = spec.containers;
+  env.push(...backRestSettings(endpoint).map(([name, value]) => ({ name, value })));
+  const command = ['pgbackrest', '--type=immediate', '--target-action=promote', 'restore'];
+  spec.initContainers = [{ name: 'restore', image, env, volumeMounts, command }];
+  await kube.apply({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: kube.namespace } }, service, set);
+}
+
+/** Returns how many thousand rows the table `t` has. */
+export async function fill(shop: Kube, gigabytes: number): Promise<number> {
+  // Seven rows fill a page of 8,192 bytes.
+  const thousands = Math.round((gigabytes * 7e6) / 8192);
+  const copy = psql(
+    'begin',
+    'create table t (n serial, v text)',
+    'copy t (v) from stdin (freeze)',
+    'commit',
+    'checkpoint',
+  );
+  await sh(shop, `${rows(thousands)} | ${copy}`);
+  return thousands;
+}
