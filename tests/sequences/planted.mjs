@@ -322,19 +322,19 @@ export const PLANTED = {
     'const PATIENCE_MS = 10_000',
     'const PATIENCE_MS = Infinity',
   ]),
-  'two-heirs': bug('a promotion goes on although another has claimed its generation', after('"isRace":true'), [
-    'backup/history/takeovers.ts',
-    'if (!isWon) continue;',
-    '',
-  ]),
-  'trusted-store': bug('a store that ignores conditions passes the test of them', after('"ignoresConditions":true'), [
-    'backup/stores/reserve.ts',
-    'return false;',
-    'return true;',
-  ]),
+  'two-heirs': bug(
+    'a promotion goes on although another has claimed its generation',
+    after('hasLog', '"isRace":true'),
+    ['backup/history/takeovers.ts', 'if (!isWon) continue;', ''],
+  ),
+  'trusted-store': bug(
+    'a store that ignores conditions passes the test of them',
+    after('hasLog', '"ignoresConditions":true'),
+    ['backup/stores/reserve.ts', 'return false;', 'return true;'],
+  ),
   'blind-undo': bug(
     'the source of a killed cut-over starts again without asking the store',
-    after('"cut-over"', '"next":"(operator|promote)"'),
+    after('hasLog', '"cut-over"', '"next":"(operator|promote)"'),
     [
       'backup/standby/follow.ts',
       'await settleDeparture(session);',
@@ -343,18 +343,18 @@ export const PLANTED = {
   ),
   'early-discard': bug(
     'a standby deletes its volumes before it loads new ones',
-    after('hasStandby', '(roll-back|in-place|dead-standby)'),
+    after('hasLog', 'hasStandby', '(roll-back|in-place|dead-standby)'),
     ['backup/standby/catch-up.ts', 'removeAllBut(session, record.copy,', 'removeAllBut(session, undefined,'],
   ),
-  'ignored-marker': bug('retention deletes the log that a standby needs', after('hasStandby', '"backup","pick":0}'), [
+  'ignored-marker': bug(
+    'retention deletes the log that a standby needs',
+    after('hasLog', 'hasStandby', '"backup","pick":0}'),
+    ['backup/retention/decide.ts', 'standbys.some((marker) =>', '[].some((marker) =>'],
+  ),
+  'endless-marker': bug('retention keeps the log of a dead standby', after('hasLog', 'dead-standby'), [
     'backup/retention/decide.ts',
-    'standbys.some((marker) =>',
-    '[].some((marker) =>',
-  ]),
-  'endless-marker': bug('retention keeps the log of a dead standby', after('dead-standby'), [
-    'backup/retention/decide.ts',
-    'expiresAt > agreedTime(facts)',
-    'true',
+    'standbysOf(facts).filter(({ expiresAt }) => expiresAt > agreedTime(facts))',
+    'standbysOf(facts)',
   ]),
 };
 

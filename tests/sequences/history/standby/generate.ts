@@ -23,7 +23,7 @@ export function generateStandbys(seed) {
     return {
       ...step,
       fault,
-      ...(command === 'cut-over' && { next: oneOf(['rerun', 'rerun', 'operator', 'promote']) }),
+      ...(command === 'cut-over' && { next: oneOf(['operator', 'rerun', 'operator', 'rerun', 'promote']) }),
     };
   };
   const setup = {

@@ -29,7 +29,8 @@ async function restoredRows({ store, allKeys: keyFile }, cluster) {
     for (const piece of await logAfter(stored, keyFile)) loadLog(data, await textOf(piece));
     replay(data);
     return data.rows;
-  } catch {
+  } catch ({ message }) {
+    cluster.trace?.(`  a restore would fail: ${message}`);
     return undefined;
   }
 }
@@ -95,6 +96,7 @@ export async function follow(sequence, cluster, step = { command: 'follow' }) {
   const record = await cluster.record();
   const job = result ? { is: 'succeeded', report: result } : { is: 'failed', report: { error: failure } };
   const isCurrent = await cluster.reportRun(job);
+  cluster.trace?.(`  ${isCurrent ? 'current' : 'not current'}: ${result?.text ?? failure}`);
   const hasRun = result?.holdsUntil !== undefined;
   if (isCurrent)
     oracle.calledCurrent(name, {

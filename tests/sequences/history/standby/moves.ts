@@ -11,6 +11,8 @@ import { ADDRESS } from './store.ts';
 const SERVES = 'members';
 const LOCK_MS = 20_000;
 const RIVALRY_MS = 15 * 60_000;
+/** How much earlier the first of two promotions begins. */
+const HEAD_STARTS_MS = [0, 0, 0, 10, 100, 1000, 4000];
 const START_MS = 60_000;
 
 export async function addStandby(sequence, cluster) {
@@ -103,7 +105,7 @@ export async function promote(sequence, targets, step) {
     ...(knowsOfMove ? ['lost-commits'] : []),
   ];
   const run = async (cluster, index) => {
-    await cluster.pass(index * (pick % 5) * 10 ** ((pick % 7) % 4));
+    await cluster.pass(index * HEAD_STARTS_MS[pick % HEAD_STARTS_MS.length]);
     const outcome = await promoteOnce(sequence, cluster, index ? { command } : step, sourceIsGone, accept);
     if (!outcome.hasStruck || outcome.status === 'completed') return outcome;
     if (pick % 5 < 2) await cluster.pass(LOCK_MS).then(() => follow(sequence, cluster));

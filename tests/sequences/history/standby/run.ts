@@ -165,8 +165,8 @@ class StandbySequence {
     }
     if (action === 'change-key' && !this.allKeys) return;
     this.disturb();
-    if (action === 'failover') database.rewind(pick % 2 ? 0 : pick % 19, { isFailover: true });
-    if (action === 'roll-back') database.rewind(pick % 15, { isFailover: false });
+    if (action === 'failover') database.rewind(pick % 3 ? pick % 59 : 0, { isFailover: true });
+    if (action === 'roll-back') database.rewind(pick % 59, { isFailover: false });
     if (action === 'roll-back') for (let count = pick % 8; count > 0; count--) database.write();
     if (action === 'drop-log') data.oldest = data.offset;
     if (action === 'unlogged') database.write({ isLogged: false });
