@@ -18,6 +18,8 @@ const STEP_MS = 4000;
 const HOUR_MS = 3_600_000;
 /** Without the jumps of the date. */
 const LONGEST_MS = HOUR_MS;
+/** A standby gives up on a damaged piece after three attempts. */
+const MOST_RUNS = 4;
 const SKIPPED = { status: 'skipped' };
 
 /** Hours of an idle cluster would take too long to simulate, so only the date moves. */
@@ -220,7 +222,10 @@ class StandbySequence {
     await shipLog(this, this.leader);
     await this.rejoin();
     for (const each of this.clusters.filter((cluster) => cluster !== this.leader)) {
-      const { isCurrent, failure, result } = (await each.standby()) ? await follow(this, each) : {};
+      let outcome = {};
+      for (let run = 0; run < MOST_RUNS && !outcome.isCurrent && (await each.standby()); run++)
+        outcome = await follow(this, each);
+      const { isCurrent, failure, result } = outcome;
       // Which of two databases is meant after a reinstallation is the user's choice.
       if (!isCurrent && !this.wasReinstalled && !this.setup.ignoresConditions)
         this.oracle.recovered({ obstacle: `the standby in ${each.name} is not current: ${failure ?? result?.text}` });
