@@ -98,6 +98,8 @@ class StandbyContainers extends logged.Containers {
     const printed = super.profileCommand(pod, words, input, process);
     if (verb === 'save' || verb === 'save-log') return line({ ...JSON.parse(printed), ...termsOf(data()) });
     if (verb === 'load') this.loads++;
+    // The new password is logged, so it reaches the other standbys.
+    if (verb === 'adopt') this.database.append(data(), { password: data().password });
     if (verb === 'load' || verb === 'replay') data().isRecovering = true;
     if (verb === 'replay') data().term = Number(words[1]);
     if (verb === 'load-log')
