@@ -88,6 +88,15 @@ class StandbyContainers extends logged.Containers {
     return line({ from: Number(from), records, ...termsOf(data) });
   }
 
+  /** A new password is logged, here and in `adopt`, so it reaches the other standbys. */
+  answer(pod, ...rest) {
+    const { data } = this.database.servers.get(pod.metadata.name) ?? {};
+    const before = data?.password;
+    const printed = super.answer(pod, ...rest);
+    if (data?.password !== before) this.database.append(data, { password: data.password });
+    return printed;
+  }
+
   profileCommand(pod, words, input, process) {
     const [verb] = words;
     if (verb === 'recover') return this.#recover(pod, words, input, process);
@@ -98,7 +107,6 @@ class StandbyContainers extends logged.Containers {
     const printed = super.profileCommand(pod, words, input, process);
     if (verb === 'save' || verb === 'save-log') return line({ ...JSON.parse(printed), ...termsOf(data()) });
     if (verb === 'load') this.loads++;
-    // The new password is logged, so it reaches the other standbys.
     if (verb === 'adopt') this.database.append(data(), { password: data().password });
     if (verb === 'load' || verb === 'replay') data().isRecovering = true;
     if (verb === 'replay') data().term = Number(words[1]);
