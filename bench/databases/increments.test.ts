@@ -2,12 +2,18 @@
 import { execFileSync } from 'node:child_process';
 import { loadavg } from 'node:os';
 import { afterAll, expect, it } from 'vitest';
+import {
+  archiveWith,
+  backUpWithBackRest,
+  database,
+  fill,
+  restoreWithBackRest,
+} from '../../tests/rig/backups/back-rest.ts';
 import { minioPath, resticPath, S3_KEYS, Site } from '../../tests/rig/backups/site.ts';
 import { installStockOperator } from '../../tests/rig/backups/stock-operator.ts';
 import { psql, sh, WORKLOADS } from '../../tests/rig/backups/transfers.ts';
 import { startCli } from '../../tests/rig/cli.ts';
 import { fromConda } from '../../tests/rig/images/releases.ts';
-import { archiveWith, backUpWithBackRest, database, fill, restoreWithBackRest } from './back-rest.ts';
 import { cpuSeconds } from './cpu.ts';
 
 const GIGABYTES = Number.parseFloat(process.env.PERDURE_BENCH_GB ?? '1.5');

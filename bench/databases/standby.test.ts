@@ -4,13 +4,19 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { loadavg } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
+import {
+  archiveWith,
+  backUpWithBackRest,
+  database,
+  fill,
+  restoreWithBackRest,
+} from '../../tests/rig/backups/back-rest.ts';
 import { minioPath, S3_KEYS, Site } from '../../tests/rig/backups/site.ts';
 import { psql, sh } from '../../tests/rig/backups/transfers.ts';
 import { startCli } from '../../tests/rig/cli.ts';
 import { freePort } from '../../tests/rig/clouds/cloud.ts';
 import type { Kube } from '../../tests/rig/kubectl.ts';
 import { until } from '../../tests/rig/waiting.ts';
-import { archiveWith, backUpWithBackRest, database, fill, restoreWithBackRest } from './back-rest.ts';
 
 const GIGABYTES = Number.parseFloat(process.env.PERDURE_BENCH_GB ?? '1.5');
 const PATIENT = { timeoutMs: 3_600_000 };

@@ -30,12 +30,13 @@ rules:
       - datapolicies.perdure.dev
       - dataprofiles.perdure.dev
       - restores.perdure.dev
+      - standbys.perdure.dev
     verbs: [get]
   - apiGroups: [perdure.dev]
-    resources: [backupschedules]
+    resources: [backupschedules, standbys]
     verbs: [get, list, watch]
   - apiGroups: [perdure.dev]
-    resources: [backupschedules/status]
+    resources: [backupschedules/status, standbys/status]
     verbs: [update]
   - apiGroups: [apps]
     resources: [statefulsets]
@@ -87,7 +88,7 @@ rules:
   - apiGroups: [policy]
     resources: [poddisruptionbudgets]
     verbs: [list]
-  # The Jobs of BackupSchedules.
+  # The Jobs of BackupSchedules and Standbys.
   - apiGroups: [batch]
     resources: [jobs]
     verbs: [get, list, create, delete]
@@ -171,7 +172,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
   - apiGroups: [perdure.dev]
-    resources: [datapolicies, backupschedules]
+    resources: [datapolicies, backupschedules, standbys]
     verbs: [get, list, watch]
 ---
 # Not aggregated: a user who can write a DataPolicy can override its gates. Bind it per namespace to the teams that need it.
@@ -180,7 +181,7 @@ kind: ClusterRole
 metadata: { name: perdure-edit-policies }
 rules:
   - apiGroups: [perdure.dev]
-    resources: [datapolicies, backupschedules]
+    resources: [datapolicies, backupschedules, standbys]
     verbs: [get, list, watch, create, update, patch, delete]
 ---
 apiVersion: rbac.authorization.k8s.io/v1

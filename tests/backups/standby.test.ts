@@ -26,6 +26,7 @@ describe.skipIf(!canRun)('a standby in another cluster', () => {
   for (const [name, cloudName] of CASES)
     describe.skipIf(!hasEmulator(cloudName))(`of ${name}, through ${cloudName}`, () => {
       const cloud = new EmulatedCloud(cloudName);
+      const { settings, unlogged = {} } = ENGINES[name];
       let pair: Pair;
       const step = steps(() => pair.describe());
       const volumes = async () => [await pair.volumes('prod'), await pair.volumes('dr')];
@@ -49,14 +50,28 @@ describe.skipIf(!canRun)('a standby in another cluster', () => {
 
       step('is rehearsed on a copy', async () => {
         const before = await volumes();
-        await pair.run('dr', 'restore', `${pair.store}/db`, '--key-file', pair.keyFile, '--protect', '--test');
+        const rehearsal = ['restore', `${pair.store}/db`, '--key-file', pair.keyFile, '--protect', '--test'];
+        const { code, output } = await pair.spawn('dr', rehearsal).done;
+        // Only some tables of a busy MySQL can be compared with a log piece.
+        expect(name === 'mysql' ? [0, 2] : [0], output).toContain(code);
         expect(await volumes()).toEqual(before);
       });
+
+      for (const [what, [logged, notLogged]] of Object.entries<string[]>(unlogged))
+        step(`is refused without an unlogged change to a ${what}, until the next backup`, async () => {
+          await pair.sql('prod', `${logged} SET sql_log_bin = 0; ${notLogged}`);
+          const began = Date.now();
+          await expect(pair.run('prod', ...pair.switchover('dr'))).rejects.toThrow('it differs from its source');
+          expect(pair.since(began).sides).toEqual(['prod']);
+          await pair.backUp('prod');
+          await pair.untilCaughtUp('dr');
+        });
 
       for (const [index, to] of (['dr', 'prod', 'dr', 'prod'] as SideName[]).entries())
         step(`takes over in ${to} without a loss or a copy (${index + 1})`, async () => {
           const from = to === 'dr' ? 'prod' : 'dr';
           const [before, began, hooked] = [await volumes(), Date.now(), join(pair.home, `hook-${index}-`)];
+          if (settings) await pair.sql(from, settings.change(from));
           await pair.run(from, ...pair.switchover(to), '--on-serving', `touch ${hooked}$PERDURE_CONTEXT`);
           await pair.untilWritten(to);
           const { sides, pause } = pair.since(began);
@@ -64,6 +79,7 @@ describe.skipIf(!canRun)('a standby in another cluster', () => {
           expect({ sides, lost: await pair.lostIn(to) }).toEqual({ sides: [from, to], lost: [] });
           expect(await volumes()).toEqual(before);
           expect(existsSync(hooked + to)).toBe(true);
+          if (settings) expect(await pair.sql(to, settings.read)).toBe(settings.expected(from));
         });
 
       step('follows on the old volumes', async () => {
@@ -89,7 +105,7 @@ describe.skipIf(!canRun)('a standby in another cluster', () => {
           () => Date.now() > Date.parse(shipped) + 52_000,
           90_000,
         );
-        await pair.suspend('prod', true);
+        await pair.cutOff('prod');
         const lostAt = Date.now();
         // The last cut-over is recent.
         await expect(pair.run('dr', ...recover, '--source-is-gone')).rejects.toThrow('--accept lost-commits');
@@ -108,13 +124,20 @@ describe.skipIf(!canRun)('a standby in another cluster', () => {
 
       step('holds the source when that returns, and keeps its writes', async () => {
         const before = await pair.volumes('prod');
-        await pair.suspend('prod', false);
+        await pair.prepare('prod');
+        // A suspended schedule must not keep it from seeing the claim.
+        await pair
+          .kube('prod')
+          .ok(['patch', 'backupschedule', 'db', '--type=merge', '-p', '{"spec":{"suspend":true}}']);
         const kept = () => pair.spawn('prod', ['volumes', 'kept', '-n', name]).done.then(({ stdout }) => stdout);
         await until('it is held', async () => (await kept()).includes('only on these volumes'), 300_000);
         await until(
           'the hold has finished',
           async () => (await pair.kube('prod').json(['get', 'sts', 'db'])).spec.replicas === 0,
         );
+        await pair
+          .kube('prod')
+          .ok(['patch', 'backupschedule', 'db', '--type=merge', '-p', '{"spec":{"suspend":false}}']);
         const heldAt = Date.now();
         await pair
           .kube('prod')

@@ -22,6 +22,7 @@ it.each([
   [`${CHART}/definitions/backup.yaml`, ['Backup']],
   [`${CHART}/definitions/restore.yaml`, ['Restore']],
   [`${CHART}/definitions/backup-schedule.yaml`, ['BackupSchedule']],
+  [`${CHART}/definitions/standby.yaml`, ['Standby']],
   [`${CHART}/definitions/data-policy.yaml`, ['DataPolicy']],
   [`${CHART}/definitions/data-profile.yaml`, ['DataProfile']],
 ])('%s is current (if not, run "npm run generate:crds")', (path, kinds) => {

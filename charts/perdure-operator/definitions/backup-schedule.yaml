@@ -154,7 +154,7 @@ spec:
                   type: string
                   pattern: ^(0|(([0-9]{1,9}(\.[0-9]{1,9})?)(ms|[smhdw]))+)$
                 suspend:
-                  description: Start no run.
+                  description: Start no run. While the database has a standby, its log is still shipped.
                   type: boolean
                 accept:
                   description: The IDs of the risks that backups and restore tests accept, as with --accept.

@@ -38,6 +38,7 @@ import { SummarySlots } from './log-summary/slots.ts';
 import { recipientsOf } from './old-formats.ts';
 import { saveInterruption, savePiece } from './save-piece.ts';
 import { openDestination, openSource, readWorkload, type SourceOptions } from './source.ts';
+import { settingsForStandby } from './standby/settings.ts';
 import { cloudOf } from './stores/clouds.ts';
 import type { BackupStore } from './stores/store.ts';
 import type { Destination } from './write.ts';
@@ -214,6 +215,7 @@ export async function saveLog(context: Context, options: LogOptions, isLogStored
     previous,
     firstBase,
     present: await manifestsOfPiece(context, source, backup, destination),
+    settings: await settingsForStandby(context, store, source),
   };
   // The piece that this run has stored has no measurement, because that was postponed.
   const isPostponed = isLogStored && options.measure === undefined;

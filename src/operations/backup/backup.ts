@@ -90,7 +90,7 @@ export async function findWorkload(context: Context, options: SourceOptions): Pr
       context.harm('wrong-result', `this backup may not have the data that you expect: ${unfinished}`);
     return saveWorkload(context, workload, order, 'backup');
   };
-  return { uid, workloadUids: [uid], save };
+  return { uid, workloadUids: [uid], createdAt: workload.set.metadata.creationTimestamp, save };
 }
 
 /** Returns an unused backup name, and the timestamp that the name contains. */
@@ -110,6 +110,7 @@ export async function freeName(context: Context, store: BackupStore, subject: st
 export interface Subject {
   readonly uid: string | undefined;
   readonly workloadUids: readonly (string | undefined)[];
+  readonly createdAt?: string | undefined;
   save(order: SaveOrder): Promise<Backup>;
 }
 
@@ -232,8 +233,8 @@ export async function takeBackup(
     const named = await freeName(context, store, name);
     const subject = await find();
     const cluster = await clusterOf(context, namespace);
-    if (!options.takeOver)
-      await checkNotReplaced(store, { statefulSet: name, uid: subject.uid }, { namespace, cluster });
+    const place = { namespace, cluster, createdAt: subject.createdAt };
+    if (!options.takeOver) await checkNotReplaced(store, { statefulSet: name, uid: subject.uid }, place);
     if (pruneOnly) return { ...(await newestOwn(context, store, subject, options)).backup, existed: true };
     const own = await ownBackups(context, store, options);
     const recent = own.filter(({ status }) => parseTime(status.holdsUntil) >= parseTime(unlessSince));

@@ -49,6 +49,7 @@ export const driverFile = (name: string): string => `data.file.${name}`;
 export const dataFilesOf = (backup: Backup): readonly DataFile[] => [
   ...(backup.spec.method === undefined ? [dataOf(backup)] : []),
   ...(backup.status.files ?? []),
+  ...(backup.status.settings ? [backup.status.settings] : []),
   ...(backup.status.volatile ? [backup.status.volatile.file] : []),
   ...(backup.status.volumes ?? []).flatMap(({ archive }) => archive ?? []),
 ];

@@ -142,6 +142,8 @@ export interface PieceStatus {
   readonly claimSizes?: Inventory['claimSizes'];
   /** Set on the empty piece with which a promoted standby begins its log. See standby/pieces.ts. */
   readonly opensLog?: boolean;
+  /** The server's configuration files, in a piece that was saved for a standby. */
+  readonly settings?: StoredFile;
 }
 
 const CONSISTENCIES = ['live', 'crash-consistent', 'application-consistent'] as const;

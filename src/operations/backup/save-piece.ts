@@ -4,7 +4,7 @@ import { Readable } from 'node:stream';
 import type { Context } from '../base/context.ts';
 import type { CopiedLog, LogMethod, Origin, Piece, StoredEnd } from '../databases/log/method.ts';
 import { continues, cursorSpan, type LogSpan } from '../databases/log/span.ts';
-import { describedIn } from './description.ts';
+import { describedIn, driverFile } from './description.ts';
 import { type Backup, locationsIn, type StoredFile } from './format.ts';
 import { hasKeys } from './history/keys.ts';
 import { chainAfter } from './history/links.ts';
@@ -34,11 +34,12 @@ interface Archive {
   /** The backup that a replay of the piece's beginning starts from. */
   readonly firstBase: Backup;
   readonly present: Awaited<ReturnType<typeof manifestsOfPiece>>;
+  readonly settings: string | undefined;
 }
 
 const MAX_REASONS = 10;
 
-type Copied = CopiedLog & Omit<StoredFile, 'file'>;
+type Copied = CopiedLog & Omit<StoredFile, 'file'> & Pick<Backup['status'], 'settings'>;
 
 async function described(archive: Archive, name: string, { reasons, reasonsSinceBase, ...copied }: Copied) {
   const { source, span, previous, present } = archive;
@@ -68,7 +69,9 @@ function writePiece(context: Context, archive: Archive, { span, content, finish 
       'data',
       'command' in content ? { member, ...content } : streamSource(content),
     );
-    return described(archive, name, { ...(await finish()), ...written });
+    const text = archive.settings === undefined ? undefined : Readable.from([Buffer.from(archive.settings)]);
+    const settings = text && { settings: await write(driverFile('settings'), streamSource(text)) };
+    return described(archive, name, { ...(await finish()), ...written, ...settings });
   });
 }
 

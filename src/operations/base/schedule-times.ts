@@ -51,6 +51,10 @@ export function pacedSpec(spec: ScheduleSpec, { handled }: ScheduleStatus, now: 
   return isFrequent ? spec : { ...spec, log: { schedule: EVERY_MINUTE } };
 }
 
+/** A source that ships no log would be taken for lost, and would never learn that its standby has replaced it. */
+export const isSuspended = (spec: ScheduleSpec, { handled }: ScheduleStatus, task: Task, now: number): boolean =>
+  spec.suspend === true && !(task === 'log' && parseTime(handled?.standbyUntil) > now);
+
 const MOST_DELAY_MS = 30_000;
 
 /** How long after its scheduled times a task starts. `spread` is between 0 and 1, and is fixed for each schedule. */

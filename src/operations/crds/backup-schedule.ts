@@ -82,7 +82,7 @@ export const SCHEDULE_FIELDS = {
   timeZone: text('The time zone of the schedules. Default: UTC.'),
   timeout: duration('A run fails after this long. Default: 24h.'),
   pendingTimeout: duration('How long a mover or a restored pod may lack a node, volume or image. Default: 10m.'),
-  suspend: flag('Start no run.'),
+  suspend: flag('Start no run. While the database has a standby, its log is still shipped.'),
   accept: strings('The IDs of the risks that backups and restore tests accept, as with --accept.'),
   backup: object(
     'Full backups. The first one starts at once.',

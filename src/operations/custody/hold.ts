@@ -73,6 +73,7 @@ async function stagePlaceholders(context: Context, set: StatefulSet): Promise<Wh
   for (const each of sets)
     if (each.reason === PLACEHOLDERS && nameOf(each.workload) === nameOf(set)) await forgetSet(context, each);
   const now = context.clock.now();
+  const stopped = { ...set.spec, replicas: 0 };
   const staged: WorkloadSet = {
     ...NO_BACKUPS,
     kind: 'workload',
@@ -81,7 +82,7 @@ async function stagePlaceholders(context: Context, set: StatefulSet): Promise<Wh
     id: newSetId(context, 'new'),
     createdAt: rfc3339Micro(now),
     reason: PLACEHOLDERS,
-    workload: detached({ ...set, spec: { ...set.spec, replicas: 0 } }),
+    workload: detached({ ...set, spec: stopped }),
     workloadUid: uid,
     bindings: claimNamesOf(set).map((name) => ({ claim: placeholderFor(name, rfc3339(now)) })),
     templates: templateNames(set),

@@ -2,7 +2,7 @@ import type { Container } from '../base/observed.ts';
 import type { AccountDriver } from './account-driver.ts';
 import type { Session } from './driver.ts';
 import type { LogMembers, LogNeeds } from './log/settings.ts';
-import type { LogDriver } from './log-driver.ts';
+import type { LogDriver, SettingsFiles } from './log-driver.ts';
 
 /**
  * A command that runs in the database's container. A placeholder argument such as `{state}` is replaced by its value,
@@ -59,6 +59,7 @@ export interface LogCommands {
    * the server has been a follower in `{term}` until it stopped, or has no data.
    */
   readonly stopped?: { readonly end: Command; readonly save: Command; readonly follows: Command };
+  readonly settings?: SettingsFiles;
 }
 
 /** How a database is backed up, restored, verified, and isolated from its source. See docs/backup-profiles.md. */

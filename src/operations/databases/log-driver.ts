@@ -92,7 +92,25 @@ export interface Measurement {
   readonly counts: string;
 }
 
+/** The configuration files in the data directory, which no log has. A standby gets them with each piece. */
+export interface SettingsFiles {
+  /** Prints them on the running server. */
+  readonly read: Command;
+  /** Reads that output from stdin, and gives loaded files the same. */
+  readonly write: Command;
+}
+
+/** A client can write without the log. Before a standby replaces its source, this shows whether it has such writes. */
+export interface Audit {
+  /** Like `LogDriver.measure`, but it may take a brief lock. Undefined if the database changed too much meanwhile. */
+  measure(source: LogSource): Promise<Measurement | undefined>;
+  /** They print the rows of a profile's `logins.read`, for the running server and for the files after a replay. */
+  readonly logins: Readonly<Record<'running' | 'replayed', Command>>;
+}
+
 export interface LogDriver {
+  readonly settings?: SettingsFiles | undefined;
+  readonly audit?: Audit | undefined;
   /**
    * Finds the end of the log, without writing to the database. If the server keeps no usable log, `unavailable` says
    * how to configure it.

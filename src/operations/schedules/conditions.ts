@@ -3,6 +3,7 @@ import { humanDuration, rfc3339 } from '../../base/time.ts';
 import { type BackupSchedule, type ScheduleStatus, TASKS, type Task } from '../base/backup-schedule.ts';
 import { type Readiness, readinessConditions } from '../base/readiness.ts';
 import { dueTimeOf, lateAt, latenessOf, logLateAt, testLateAt } from '../base/schedule-lateness.ts';
+import { isSuspended } from '../base/schedule-times.ts';
 import { type Dependencies, whyNotCurrent } from './dependencies.ts';
 
 export const LEADS_ELSEWHERE = 'LeadsElsewhere';
@@ -122,8 +123,11 @@ export function verdictsOf(
 ): readonly Verdict[] {
   const { rto } = schedule.spec.objectives ?? {};
   const age = current(schedule, status, dependencies, now);
+  const runs = isSuspended(schedule.spec, status, 'log', now)
+    ? 'no run starts'
+    : 'only the log is shipped, for its standby';
   const all = [
-    schedule.spec.suspend ? { ...age, message: `the schedule is suspended, so no run starts; ${age.message}` } : age,
+    schedule.spec.suspend ? { ...age, message: `the schedule is suspended, so ${runs}; ${age.message}` } : age,
     succeeding(schedule, status, dependencies.refusedRuns ?? [], now),
     verified(schedule, status, now),
   ];

@@ -426,3 +426,20 @@ it('ships the log every minute while a run has seen a standby, and at its own ti
   });
   expect(runs).toEqual([1, 2, 3, 10, 20]);
 });
+
+it('ships only the log while it is suspended, and only as long as there is a standby', () => {
+  const { decide, end, task, schedule } = scheduleWith({
+    backup: { schedule: '*/2 * * * *' },
+    log: { schedule: '*/10 * * * *' },
+  });
+  const standbyUntil = rfc3339(START + 3.5 * MINUTE);
+  decide(0);
+  end(0, 'backup', 'succeeded', { standbyUntil });
+  schedule.spec.suspend = true;
+  const runs = Array.from({ length: 20 }, (_, index) => index + 1).filter((minutes) => {
+    decide(minutes * MINUTE);
+    expect(task('backup').active).toBeUndefined();
+    return task('log').active && end(minutes * MINUTE, 'log', 'succeeded', { standbyUntil });
+  });
+  expect(runs).toEqual([1, 2, 3]);
+});

@@ -11,7 +11,7 @@ import {
   type TaskStatus,
 } from '../base/backup-schedule.ts';
 import { TO_SERVE } from '../base/facts/operator.ts';
-import { delayOf, pacedSpec, specError, timeAfter, timesDue } from '../base/schedule-times.ts';
+import { delayOf, isSuspended, pacedSpec, specError, timeAfter, timesDue } from '../base/schedule-times.ts';
 import { counted } from '../base/text.ts';
 import { conditionsOf, LEADS_ELSEWHERE, type Verdict, verdictsOf } from './conditions.ts';
 import type { Dependencies } from './dependencies.ts';
@@ -278,7 +278,7 @@ function start(draft: Draft, task: Task, { schedule, spread = 0, isPromoted, now
   const { count, last } = timesDue(spec, task, after, now - delayOf(spec, task, spread));
   if (count > 0) draft.change(task, { lastScheduleTime: rfc3339(last) });
   const hasBase = draft.status.lastBackup !== undefined || (task === 'log' && isPromoted);
-  const canRun = !spec.suspend && (task === 'backup' || hasBase);
+  const canRun = !isSuspended(spec, draft.status, task, now) && (task === 'backup' || hasBase);
   if (!canRun || (count === 0 && requested === undefined)) return;
   if (count > 1) {
     draft.count(task, 'skipped', count - 1);

@@ -78,6 +78,11 @@ const OF_MYSQL = {
   create: 'CREATE DATABASE shop; CREATE TABLE shop.writes (n BIGINT PRIMARY KEY);',
   insert: (n: number) => `INSERT INTO shop.writes VALUES (${n}); SELECT ${n};`,
   readAll: 'SELECT n FROM shop.writes;',
+  /** Each is a statement that is logged, and one that is not. */
+  unlogged: {
+    row: ['CREATE TABLE shop.t (n INT PRIMARY KEY); INSERT INTO shop.t VALUES (1);', 'UPDATE shop.t SET n = 2;'],
+    account: ["CREATE USER leaver@'%' IDENTIFIED BY 'l';", "DROP USER leaver@'%';"],
+  },
 };
 
 /** Each client logs in over TCP with the password in the Secret, and prints a number once it is committed. */
@@ -88,6 +93,13 @@ export const ENGINES = {
     create: 'create table writes (n bigint primary key);',
     insert: (n: number) => `insert into writes values (${n}) returning n;`,
     readAll: 'table writes;',
+    settings: {
+      change: (side: string) => `alter system set application_name = '${side}';
+\\! sed -i '1i host all from_${side} all reject' /data/pg/pg_hba.conf
+select pg_reload_conf();`,
+      read: `select user_name[1], setting from pg_hba_file_rules, pg_file_settings where line_number = 1 and name = 'application_name';`,
+      expected: (side: string) => `from_${side}|${side}`,
+    },
   },
   mariadb: {
     objects: () => mysqlFamily('mariadb', 'mariadb:10.11', []),
@@ -103,6 +115,11 @@ export const ENGINES = {
         '--innodb-redo-log-capacity=8M',
       ]),
     client: mysqlClient('MYSQL_ROOT_PASSWORD'),
+    settings: {
+      change: (side: string) => `SET PERSIST init_replica = '${side}';`,
+      read: 'SELECT @@init_replica;',
+      expected: (side: string) => side,
+    },
     ...OF_MYSQL,
   },
 };
@@ -223,9 +240,22 @@ export class Pair {
   addStandby = (side: SideName, ...more: string[]) =>
     this.run(side, 'restore', `${this.store}/db`, '--standby', ...this.access, ...more);
 
-  /** Without its schedule, a cluster neither writes to the store nor reads it. */
-  suspend = (side: SideName, suspend: boolean) =>
-    this.kube(side).ok(['patch', 'backupschedule', 'db', '--type=merge', '-p', JSON.stringify({ spec: { suspend } })]);
+  /** Its Jobs cannot start until `prepare` is called again. */
+  cutOff = (side: SideName) => this.kube(side).ok(['delete', 'secret', 'store']);
+
+  async backUp(side: SideName): Promise<void> {
+    await this.run(
+      side,
+      'backup',
+      `sts/${this.workload}`,
+      this.store,
+      '-n',
+      this.namespace,
+      '--key-file',
+      this.keyFile,
+      '--with-secrets',
+    );
+  }
 
   status = async (side: SideName) => (await this.kube(side).json(['get', 'standbys'])).items[0]?.status;
 

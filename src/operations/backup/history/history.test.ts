@@ -334,6 +334,20 @@ describe('after a restore', () => {
     await check('two');
   });
 
+  it('a source that was restored in place before its standby took over is held, and one restored since is not', async () => {
+    const { store, source } = forked();
+    const fork = { uid: source.spec.uid, term: 1, to: 10, holdsUntil: time(10) };
+    const claim = { from: source.spec.uid, by: 'standby', time: time(20), fork };
+    store.files.set('takeover.db.1.claim/backup.yaml', Buffer.from(JSON.stringify(claim)));
+    const held = (minute) =>
+      checkNotReplaced(
+        store,
+        { statefulSet: 'db', uid: 'c' },
+        { namespace: 'shop', cluster: 'one', createdAt: time(minute) },
+      ).catch(({ replaced }) => replaced?.uid ?? 'only refused');
+    expect([await held(19), await held(21)]).toEqual(['c', 'only refused']);
+  });
+
   it('a source whose replacement has no backup is restored, unless it wrote afterwards', async () => {
     const store = new Store();
     const source = store.base(0);

@@ -27,7 +27,7 @@ export interface Takeover {
 }
 
 /** The place in the log of the workload `uid` up to which a promoted standby has its writes. */
-export interface Fork extends LogPlace {
+interface Fork extends LogPlace {
   readonly uid: string;
   readonly holdsUntil: string;
 }
@@ -193,6 +193,8 @@ export async function claimAfter(
 interface Place {
   readonly namespace: string;
   readonly cluster: string | undefined;
+  /** When it was created there. */
+  readonly createdAt?: string | undefined;
 }
 
 /** The UID of the workload that last backed up from this place. */
@@ -211,7 +213,7 @@ async function lastWriterAt(
  */
 export async function checkNotReplaced(
   store: BackupStore,
-  { statefulSet, uid }: SetOfLog,
+  { statefulSet, uid = '' }: SetOfLog,
   place?: Place,
 ): Promise<void> {
   const takeovers = await takeoversIn(store, statefulSet);
@@ -220,7 +222,9 @@ export async function checkNotReplaced(
     takeovers,
     isNew && place?.cluster ? await lastWriterAt(store, statefulSet, place) : uid,
   );
-  if (takeover?.fork !== undefined && takeover.from === uid)
+  // One that was created after the takeover is the user's choice, and is not held.
+  const wasLeader = takeover?.from === uid || parseTime(place?.createdAt) <= parseTime(takeover?.time);
+  if (takeover?.fork !== undefined && wasLeader)
     throw new Replaced(
       `a standby replaced this database at ${takeover.time}, with its writes until ${takeover.fork.holdsUntil}. Any later ones are only here. The operator stops it and keeps its volumes; without one, stop it yourself`,
       { uid, time: takeover.time, holdsUntil: takeover.fork.holdsUntil },

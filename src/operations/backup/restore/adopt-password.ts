@@ -15,18 +15,23 @@ import { type ClientLogin, clientLogins } from './access/clients.ts';
 import { comparesLogins, confirmLogins, writePresentLogins } from './access/present-logins.ts';
 import type { DatabaseRun, Run } from './run.ts';
 
+/** A standby's data comes from another cluster, so the age of a Secret here says nothing about it. */
+const mayDifferFromData = async ({ context, target, stored, standby }: Run, secret: string): Promise<boolean> =>
+  standby !== undefined || mayHaveChangedSince(context, target.namespace, secret, stored.backup.status.holdsUntil);
+
 /**
  * Whether the Secret is as it was when the data was saved. Its password is then not set: the database may have been
  * given another on purpose, and the one in the Secret must not become valid again.
  */
-async function isAsSaved({ context, target, stored, pieces, standby }: Run, { secret }: Login, password: string) {
-  const { metadata, spec, status } = stored.backup;
+async function isAsSaved(run: Run, { secret }: Login, password: string) {
+  const { target, stored, pieces, standby } = run;
+  const { metadata, spec } = stored.backup;
   // A standby has the manifests of its last piece.
   const areOfOneTime = pieces.length === 0 || standby !== undefined;
   if (areOfOneTime && textIn(sourcesIn(stored.manifests), secret) === password) return true;
   const isAtSource = target.namespace === metadata.namespace && nameOf(target.set) === spec.statefulSet;
   if (!isAtSource || !target.keptSecrets.includes(secret.name)) return false;
-  return !(await mayHaveChangedSince(context, target.namespace, secret.name, status.holdsUntil));
+  return !(await mayDifferFromData(run, secret.name));
 }
 
 export const earlierPasswords = (run: Run): EarlierPasswords => ({
@@ -56,7 +61,7 @@ export async function adoptPassword(
   loader: Member,
   locations: Readonly<Record<string, string>>,
 ): Promise<void> {
-  const { context, target, stored } = run;
+  const { context, target } = run;
   const command = target.commands.adoptPassword;
   if (command === undefined) return;
   const adopt = (user: string, password: string, origin: string) =>
@@ -72,7 +77,7 @@ export async function adoptPassword(
     if (!/^[^\n]+$/.test(password) || user.includes('\n')) continue;
     const mayDiffer = own.includes(login)
       ? !(await isAsSaved(run, login, password))
-      : await mayHaveChangedSince(context, target.namespace, secret.name, stored.backup.status.holdsUntil);
+      : await mayDifferFromData(run, secret.name);
     if (!mayDiffer) continue;
     await adopt(user, password, keyText(secret));
   }

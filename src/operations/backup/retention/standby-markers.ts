@@ -14,7 +14,7 @@ export interface Source {
 }
 
 /** The standby has the log of the workload `uid` up to this place. */
-export interface StandbyMarker extends LogPlace {
+interface StandbyMarker extends LogPlace {
   readonly name: string;
   readonly uid: string;
   readonly expiresAt: number;

@@ -7,18 +7,21 @@ import { counted } from '../../base/text.ts';
 import { addPlaceholders } from '../../custody/hold.ts';
 import { endOf } from '../../databases/log/span.ts';
 import { liveVersionOf } from '../../workload/objects.ts';
+import { type Measurement, withLastMeasured } from '../history/measurement-file.ts';
 import { checkCanClaim, type Takeover, takeoversIn } from '../history/takeovers.ts';
 import { applyLog } from '../restore/load.ts';
 import type { DatabaseRun } from '../restore/run.ts';
 import { runSteps, stepsOf } from '../restore/steps.ts';
 import { whileReading } from '../retention/markers.ts';
 import type { StoredBackup } from '../stored.ts';
+import { compareReplayed, doubtsIn } from './compare.ts';
 import { formatOf, isSpoiled, isWorthSeeding, obstacleOf } from './decide.ts';
 import { keepLogFrom } from './marker.ts';
 import type { Copy, Obstacle, Position } from './record.ts';
 import { type Leg, positionOf, type Route, routeFrom } from './route.ts';
 import { lastPieceAt, plannedRun } from './run.ts';
 import type { StoreSession } from './session.ts';
+import { takeSettings } from './settings.ts';
 import { createClaims, expandClaims, hasVolumes, mount, newVolumes, type Planned, removeAllBut } from './volumes.ts';
 
 export interface Standing {
@@ -36,18 +39,31 @@ export interface CatchUp {
   readonly pauses: boolean;
   /** If false, a standby that cannot follow stays as it is. */
   readonly maySeed: boolean;
+  /** What to compare it with on the way. Default: the measurement of the last piece. */
+  readonly measurement?: Measurement | undefined;
 }
 
 const LOADING_STEPS = ['fit', 'load', 'load-files', 'check-files', 'checksum'];
 
 const piecesOf = ({ legs }: Route): readonly StoredBackup[] => legs.flatMap(({ pieces }) => pieces);
 
-async function replayLeg(run: DatabaseRun, copy: Copy, { from, pieces }: Leg, pauses: boolean): Promise<Copy> {
+/** Only a measurement with a marker can be compared without starting the database. A promotion waits for none. */
+async function measurementFor({ keyFile }: DatabaseRun, { from, pieces }: Leg, how: CatchUp): Promise<Measurement> {
+  if (!how.pauses || from.span.cursors === undefined) return {};
+  return how.measurement ?? (await withLastMeasured(pieces, keyFile)).at(-1)?.backup.status ?? {};
+}
+
+async function replayLeg(run: DatabaseRun, copy: Copy, leg: Leg, how: CatchUp): Promise<Copy> {
+  const { from, pieces } = leg;
   const { own } = copy.position;
   const description = `replay ${counted(pieces.length, 'log piece')}`;
   if (pieces.length > 0) run.context.report({ kind: 'step', step: 'load-log', description });
-  const { progress, doubts = [] } =
-    (await applyLog({ ...run, pieces, standby: { span: from.span, own, pauses } })) ?? {};
+  const measurement = await measurementFor(run, leg, how);
+  await takeSettings(run, pieces);
+  const standby = { span: from.span, own, pauses: how.pauses };
+  const replayed = (await applyLog({ ...run, pieces, standby }, measurement.marker)) ?? {};
+  const { progress, doubts = [] } = replayed;
+  const comparison = compareReplayed(measurement, replayed);
   const last = pieces.at(-1);
   const end = last === undefined ? from : positionOf(last);
   const cursors = progress && { cursors: endOf(end.span, progress.reached).cursors! };
@@ -57,7 +73,8 @@ async function replayLeg(run: DatabaseRun, copy: Copy, { from, pieces }: Leg, pa
     position,
     isChanging: false,
     failures: 0,
-    doubts: [...new Set([...(copy.doubts ?? []), ...doubts])],
+    doubts: [...new Set([...(copy.doubts ?? []), ...doubts, ...doubtsIn(comparison)])],
+    comparison,
   };
 }
 
@@ -66,7 +83,7 @@ async function readAhead({ pieces, from }: Leg): Promise<void> {
   if (from.span.cursors !== undefined) for (const piece of pieces) for await (const _ of piece.stored());
 }
 
-async function advance(session: StoreSession, run: DatabaseRun, start: Copy, route: Route, pauses: boolean) {
+async function advance(session: StoreSession, run: DatabaseRun, start: Copy, route: Route, how: CatchUp) {
   let copy = start;
   for (const leg of route.legs) {
     if (leg.pieces.length === 0) {
@@ -76,22 +93,22 @@ async function advance(session: StoreSession, run: DatabaseRun, start: Copy, rou
     await session.save({ copy: { ...copy, failures: (copy.failures ?? 0) + 1 } });
     await readAhead(leg);
     await session.save({ copy: { ...session.record.copy!, isChanging: true } });
-    copy = await replayLeg(run, copy, leg, pauses);
+    copy = await replayLeg(run, copy, leg, how);
   }
   await session.save({ copy });
   return copy;
 }
 
-async function follow(session: StoreSession, planned: Planned, start: Copy, route: Route, pauses: boolean) {
+async function follow(session: StoreSession, planned: Planned, start: Copy, route: Route, how: CatchUp) {
   if (route.end.entry === start.position.entry) return start;
   await expandClaims(session, planned, start);
   // An interrupted replay may still be running in the pod.
-  const copy = await advance(session, await mount(session, planned, start, start.isChanging), start, route, pauses);
+  const copy = await advance(session, await mount(session, planned, start, start.isChanging), start, route, how);
   await keepLogFrom(session, planned.stored.backup.spec.statefulSet, copy.position);
   return copy;
 }
 
-async function seed(session: StoreSession, planned: Planned, route: Route, pauses: boolean): Promise<Copy> {
+async function seed(session: StoreSession, planned: Planned, route: Route, how: CatchUp): Promise<Copy> {
   const { context, record } = session;
   const { backup, name } = planned.stored;
   const position = route.legs[0]!.from;
@@ -107,7 +124,7 @@ async function seed(session: StoreSession, planned: Planned, route: Route, pause
   let copy: Copy = { ...volumes, format: formatOf(backup), seededFrom: position.holdsUntil, position };
   await whileReading(context, planned.stored, async () => {
     await runSteps(run, steps);
-    for (const leg of route.legs) copy = await replayLeg(run, copy, leg, pauses);
+    for (const leg of route.legs) copy = await replayLeg(run, copy, leg, how);
   });
   await session.save({ phase: 'following', copy, workload: backup.spec.statefulSet });
   await removeAllBut(session, copy);
@@ -151,16 +168,12 @@ async function choose(session: StoreSession, base: StoredBackup, takeovers: read
 }
 
 /** @throws OperationError if the standby has no data afterwards, or its log could not be replayed */
-export async function catchUp(
-  session: StoreSession,
-  base: StoredBackup,
-  { pauses, maySeed }: CatchUp,
-): Promise<Standing> {
+export async function catchUp(session: StoreSession, base: StoredBackup, how: CatchUp): Promise<Standing> {
   const { context, store, namespace } = session;
   // A standby that could not be promoted must never be called current, and no source may stop for it.
   await checkCanClaim(store);
   const takeovers = await takeoversIn(store, base.backup.spec.statefulSet);
-  const chosen = await choose(session, base, takeovers, maySeed);
+  const chosen = await choose(session, base, takeovers, how.maySeed);
   const { route } = chosen;
   if (base.backup.status.log === undefined) throw noLog(base);
   const last = piecesOf(route).find(({ name }) => name === route.end.entry);
@@ -169,8 +182,8 @@ export async function catchUp(
   for (const each of [set, await liveVersionOf(context, namespace, set)])
     if (each !== null) await addPlaceholders(context, namespace, each);
   const copy = await (chosen.copy
-    ? follow(session, planned, chosen.copy, route, pauses)
-    : seed(session, planned, route, pauses));
+    ? follow(session, planned, chosen.copy, route, how)
+    : seed(session, planned, route, how));
   const obstacle = obstacleOf({
     base: base.backup,
     takeovers,

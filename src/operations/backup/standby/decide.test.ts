@@ -67,6 +67,12 @@ it.each([
   ['a restored source', { base: base({ uid: 'b' }) }, 'SourceChanged'],
   ['a source that was rolled back', { base: base({ log: span(5, 10, { database: 'd_branch1' }) }) }, 'SourceChanged'],
   ['another major version', { base: base({ format: '16' }) }, 'SourceChanged'],
+  ['a backup on another branch', { base: base({ log: span(97, 105, { term: 2, termEnds: { 1: 95 } }) }) }, 'LogGap'],
+  [
+    'a backup after a harmless failover',
+    { base: base({ log: span(102, 105, { term: 2, termEnds: { 1: 100 } }) }) },
+    undefined,
+  ],
   ['a backup that is far ahead of the log', { base: base({ holdsUntil: at(13) }) }, 'LogGap'],
   [
     'more log after an unfinished promotion',

@@ -2,6 +2,7 @@
 
 import { parseTime } from '../../../base/time.ts';
 import { listed } from '../../base/text.ts';
+import { follows } from '../../databases/log/span.ts';
 import type { Backup } from '../format.ts';
 import type { Takeover } from '../history/takeovers.ts';
 import { isLater } from '../history/windows.ts';
@@ -38,6 +39,9 @@ export function obstacleOf({ base, takeovers, copy, route }: Facts): Obstacle | 
       message: `its log does not lead to ${metadata.name}, as after a restore, an upgrade or a migration of its source`,
     };
   if (route.obstacle !== undefined) return route.obstacle;
+  const isAfterFailover = end.uid === spec.uid && status.log!.term > end.span.term;
+  if (isAfterFailover && !follows(end.span, status.log!))
+    return { reason: 'LogGap', message: `a failover before ${metadata.name} has discarded writes that it has` };
   const isOlderBackup = !end.entry.startsWith('log.') && end.entry !== metadata.name;
   if (isOlderBackup || parseTime(status.holdsUntil) > parseTime(end.holdsUntil) + SHIPPING_MS)
     return { reason: 'LogGap', message: `the log does not reach ${metadata.name}` };

@@ -27,7 +27,7 @@ import { descendsFrom } from './route.ts';
 import { baseOf } from './run.ts';
 import { type Site, type StoreSession, withStoreSession } from './session.ts';
 
-export interface FollowOptions extends TransferOptions {
+interface FollowOptions extends TransferOptions {
   readonly namespace: string;
   /** The name of the Standby. */
   readonly name: string;
@@ -36,7 +36,7 @@ export interface FollowOptions extends TransferOptions {
   readonly keyFile?: string | undefined;
 }
 
-export interface Followed {
+interface Followed {
   /** The database is in service in this cluster. */
   readonly leads?: boolean;
   readonly holdsUntil?: string | undefined;

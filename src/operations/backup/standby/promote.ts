@@ -94,7 +94,7 @@ function leaderAfter(takeovers: readonly Takeover[], uid: string): string {
   return takeover === undefined ? uid : leaderAfter(takeovers, takeover.by);
 }
 
-export interface Succession {
+interface Succession {
   /** The generation that the decision to promote was based on. */
   readonly since: number;
   /** The lasting UID for the promoted workload. Default: a new one. */

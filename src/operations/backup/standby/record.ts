@@ -12,6 +12,7 @@ import type { Binding } from '../../custody/volume-sets/set.ts';
 import type { LogSpan } from '../../databases/log/span.ts';
 import type { Cursor } from '../../databases/log-driver.ts';
 import { nameOf } from '../../workload/objects.ts';
+import type { Outcome } from '../proof/contents.ts';
 import type { Recovered } from '../restore/state.ts';
 
 /** How far some data has got in the log of the workload `uid`. */
@@ -42,6 +43,8 @@ export interface Copy {
   readonly failures?: number;
   /** Why its data may differ from the source's. */
   readonly doubts?: readonly string[];
+  /** How it compared with its source in its last replay, if the source was measured there. */
+  readonly comparison?: Outcome | undefined;
   /** A promotion has begun to end its recovery, so no more log can be added. */
   readonly isSealed?: boolean;
 }

@@ -3,12 +3,17 @@
 import { PassThrough } from 'node:stream';
 import { nameSuffix } from '../../../base/random.ts';
 import { rfc3339Micro } from '../../../base/time.ts';
+import { PERSISTENT_VOLUME_CLAIMS } from '../../../client/resources.ts';
+import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, failedTo, OperationError } from '../../base/context.ts';
+import { wipe } from '../../custody/effects.ts';
+import { createdBy } from '../../custody/permits.ts';
 import { nameOf } from '../../workload/objects.ts';
 import type { Member } from '../../workload/transfer/member.ts';
 import { withProgress } from '../../workload/transfer/progress.ts';
 import { withLastMeasured } from '../history/measurement-file.ts';
 import { createMarkers } from '../proof/markers.ts';
+import { LOG_CONTENTS } from '../restore/checks.ts';
 import { Execution } from '../restore/execution.ts';
 import { loaderOf } from '../restore/load.ts';
 import { MODES } from '../restore/mode.ts';
@@ -23,13 +28,11 @@ import { catchUp } from './catch-up.ts';
 import { workloadIn } from './follow.ts';
 import { baseOf, plannedRun } from './run.ts';
 import { type Site, type StoreSession, withStoreSession } from './session.ts';
-import { mount } from './volumes.ts';
+import { memberClaimName, mount } from './volumes.ts';
 
 /** The root of a volume may belong to another user, so only what is in it is copied. */
-const ENTRIES = 'find . -mindepth 1 -maxdepth 1 ! -name lost+found';
-const PACK = `cd "$1" && ${ENTRIES} | tar -cf - -T -`;
-/** An init container may have put an empty database onto the test's new volume. */
-const UNPACK = `mkdir -p "$1" && cd "$1" && ${ENTRIES} -exec rm -rf {} + && tar -xf -`;
+const PACK = 'cd "$1" && find . -mindepth 1 -maxdepth 1 ! -name lost+found | tar -cf - -T -';
+const UNPACK = 'cd "$1" && tar -xf -';
 const REPLACED_STEPS = ['checksum', 'load-files', 'check-files', 'load-log'];
 
 async function copyDirectory(context: Context, from: Member, to: Member, path: string): Promise<void> {
@@ -44,19 +47,30 @@ async function copyDirectory(context: Context, from: Member, to: Member, path: s
   });
 }
 
+/** An init container may have put an empty database onto the test's new volume. */
+async function empty(test: DatabaseRun, volume: string, path: string): Promise<void> {
+  const { context, journal, target } = test;
+  const claims = { ...PERSISTENT_VOLUME_CLAIMS, namespace: target.namespace };
+  const claim = await context.client.get<KubeObject>(claims, memberClaimName(test, volume));
+  await loaderOf(test).run(['mkdir', '-p', path]);
+  await wipe(loaderOf(test), path, createdBy(journal.state.token, claim));
+}
+
 function copyStep(standby: DatabaseRun): Step {
   const { locations = [] } = standby.stored.backup.status.inventory ?? {};
   // An outer directory comes first, because it is emptied.
-  const paths = locations.flatMap(({ role, path }) => (role === 'marker' ? [] : path)).sort();
+  const directories = locations.filter(({ role }) => role !== 'marker').sort((a, b) => a.path.length - b.path.length);
   return {
     name: 'load',
     description: "copy the standby's files",
     async run(run) {
       const loader = loaderOf(run as DatabaseRun);
-      for (const path of paths)
+      for (const { path, volume } of directories) {
+        await empty(run as DatabaseRun, volume, path);
         await copyDirectory(run.context, loaderOf(standby), loader, path).catch(
           failedTo(run.context, `${path} could not be copied`),
         );
+      }
       await createMarkers(loader, run.stored.backup.status.inventory?.markers ?? []);
     },
   };
@@ -72,6 +86,8 @@ async function beginTest(outer: Context, session: StoreSession, base: StoredBack
   const test = await plannedRun(outer, session, base, pieces, { namespace, mode: MODES.test, storageClass });
   await checkSetAside(outer, test.target, testIn);
   const run = { ...test, queries, ownsNamespace: testIn === undefined, standby: { span: copy.position.span } };
+  if (copy.comparison !== undefined)
+    run.found.checks.push({ name: LOG_CONTENTS, proves: 'contents', ...copy.comparison });
   const { loading, starting } = stepsOf(run);
   const fill = copyStep(await mount(session, planned, copy));
   const state: RestoreState = {
@@ -109,6 +125,11 @@ export async function rehearse(context: Context, site: Site, options: RestoreOpt
   );
   await advancing(execution);
   const result = await execution.finish();
+  if (!result.verified)
+    context.harm(
+      'wrong-result',
+      'the standby can be promoted, but its data was not compared with the source. Run "perdure backup --log --measure" there, and rehearse at once',
+    );
   await execution.sweep();
-  return result;
+  return { ...result, warnings: context.warnings };
 }

@@ -1,5 +1,6 @@
 // Presents a standby as a restore, so that it runs the steps of one.
 
+import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, OperationError } from '../../base/context.ts';
 import { nameOf } from '../../workload/objects.ts';
 import { templateNames } from '../../workload/volumes.ts';
@@ -10,6 +11,7 @@ import { MODES } from '../restore/mode.ts';
 import type { DatabaseRun } from '../restore/run.ts';
 import { loadedMembers } from '../restore/storage.ts';
 import type { Choices, DatabaseTarget, Target } from '../restore/target.ts';
+import { outlineIn, withoutOutline } from '../secret-outlines.ts';
 import { openBackup, type StoredBackup } from '../stored.ts';
 import type { Position } from './record.ts';
 import type { Site } from './session.ts';
@@ -46,21 +48,28 @@ function whyUnsupported({ backup }: StoredBackup, target: Target): string | unde
   return needsOthersFilled ? 'its other members could not copy their data from a promoted standby' : undefined;
 }
 
+async function withValues({ sourceSecret }: Site, manifest: KubeObject): Promise<KubeObject> {
+  const live = outlineIn(manifest) && (await sourceSecret?.(nameOf(manifest)));
+  return live ? { ...withoutOutline(manifest), data: live.data } : manifest;
+}
+
 /** A restore of `base` with the manifests of `pieces`. @throws OperationError if it cannot be a standby */
 export async function plannedRun(
   context: Context,
-  { standby, keyFile }: Site,
+  site: Site,
   base: StoredBackup,
   pieces: readonly StoredBackup[],
   choices: Partial<Choices> = {},
 ): Promise<Omit<DatabaseRun, 'journal'>> {
+  const { standby, keyFile } = site;
   const { namespace = '' } = standby.metadata;
   const described = withManifestsAt(base, pieces, undefined);
   const { holdsUntil: from, position } = described.backup.status;
   const last = pieces.at(-1)?.backup.status;
   // The standby may be a little behind the backup.
   const status = { ...described.backup.status, position: position && Math.min(position, last?.log?.to ?? position) };
-  const stored = { ...described, backup: { ...described.backup, status } };
+  const manifests = await Promise.all(described.manifests.map((each) => withValues(site, each)));
+  const stored = { ...described, manifests, backup: { ...described.backup, status } };
   const target = await targetOf(context, stored, {
     namespace,
     mode: MODES.create,

@@ -2,6 +2,7 @@
 
 import { nameSuffix } from '../../../base/random.ts';
 import { rfc3339Micro } from '../../../base/time.ts';
+import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, OperationError, pause } from '../../base/context.ts';
 import type { Standby } from '../../base/standby.ts';
 import { abandonedJournal, Journal, type JournalKey, LockTaken } from '../../custody/journal.ts';
@@ -19,6 +20,8 @@ export interface Site {
   readonly keyFile: string | undefined;
   /** The user's choice, if the store has several histories under this name. */
   readonly history?: string | undefined;
+  /** Reads a Secret in the source's cluster. An unencrypted store does not have its values. */
+  readonly sourceSecret?: ((name: string) => Promise<KubeObject | null>) | undefined;
 }
 
 export interface Session {
@@ -87,22 +90,18 @@ export async function withSession<T>(
   );
   const context = journal.fence(given);
   try {
-    let record = (await readRecord(context, standby)) ?? { phase: 'following', token: nameSuffix(context.random, 12) };
+    const record = (await readRecord(context, standby)) ?? {
+      phase: 'following',
+      token: nameSuffix(context.random, 12),
+    };
     await journal.save({ token: record.token });
-    return await work({
-      context,
-      standby,
-      namespace,
-      journal,
-      get record() {
-        return record;
-      },
-      async save(change) {
-        const next = { ...record, ...change } as StandbyRecord;
-        await writeRecord(context, standby, next);
-        record = next;
-      },
-    });
+    const save = async (change: Partial<StandbyRecord>): Promise<void> => {
+      const next = { ...session.record, ...change } as StandbyRecord;
+      await writeRecord(context, standby, next);
+      session.record = next;
+    };
+    const session = { context, standby, namespace, journal, record, save };
+    return await work(session);
   } finally {
     // The journal is what makes the operator finish a swap.
     const swaps = await setsIn(given, namespace).then(swapsAmong, () => []);

@@ -65,3 +65,14 @@ export async function withBorrowedStore<T>(
     rmSync(directory, { recursive: true, force: true });
   }
 }
+
+/** `work` gets the key as a temporary file. */
+export async function withBorrowedKey<T>(key: string, work: (keyFile: string) => Promise<T>): Promise<T> {
+  const directory = mkdtempSync(join(tmpdir(), 'perdure-key-'));
+  try {
+    writeFileSync(join(directory, 'key'), key, { mode: 0o600 });
+    return await work(join(directory, 'key'));
+  } finally {
+    rmSync(directory, { recursive: true, force: true });
+  }
+}

@@ -75,6 +75,8 @@ export const logByCursors = (driver: LogDriver): LogMethod => ({
   needsLastPiece: true,
   needsRecover: false,
   checkWrites: false,
+  settings: driver.settings,
+  audit: driver.audit,
   measure: async (member) => driver.measure?.(member),
   async whyUnusable(member) {
     const end = await driver.end(member, [], 'backup');

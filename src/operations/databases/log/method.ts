@@ -99,7 +99,7 @@ export interface LogTarget extends Omit<ReplayAccess, 'from' | 'to' | 'pieces'>,
   feedPieces(command: Command, start: number, end: number): Promise<void>;
 }
 
-export interface LogMethod extends Pick<LogDriver, 'measure'> {
+export interface LogMethod extends Pick<LogDriver, 'measure' | 'settings' | 'audit'> {
   /** False if a replay computes values, so that only checksums prove it. */
   readonly isVerbatim: boolean;
   /** The log can be continued after a piece only if that piece's description is readable. */

@@ -126,6 +126,7 @@ export const logByPositions = (log: LogCommands): LogMethod => ({
   needsRecover: true,
   checkWrites: true,
   needs: log.needs,
+  settings: log.settings,
   async whyUnusable(member) {
     if ((await markLog(member, log.mark)).keeps !== 0) return undefined;
     return `${member.name} may remove its log before it is shipped. Raise ${log.keptBy ?? 'the amount that it keeps'} from 0 to twice what it writes between two runs`;

@@ -11,6 +11,7 @@ import countSql from './count.sql?raw' with { type: 'text' };
 import detach from './detach.sh?raw' with { type: 'text' };
 import digestSql from './digest.sql?raw' with { type: 'text' };
 import durableWrite from './durable-write.sh?raw' with { type: 'text' };
+import { SETTINGS } from './failover/settings.ts';
 import hasFollowed from './has-followed.sh?raw' with { type: 'text' };
 import holdSql from './hold.sql?raw' with { type: 'text' };
 import { CONVENTIONS } from './images.ts';
@@ -24,6 +25,7 @@ import { LOGIN } from './login.ts';
 import { READ_LOGINS, WRITE_LOGINS } from './logins.ts';
 import markSql from './mark.sql?raw' with { type: 'text' };
 import programs from './programs.sh?raw' with { type: 'text' };
+import readSettings from './read-settings.sh?raw' with { type: 'text' };
 import recover from './recover.sh?raw' with { type: 'text' };
 import recoverSql from './recover.sql?raw' with { type: 'text' };
 import recoveryTarget from './recovery-target.sh?raw' with { type: 'text' };
@@ -50,6 +52,7 @@ import unreplayable from './unreplayable.sh?raw' with { type: 'text' };
 import verifyFiles from './verify-files.sh?raw' with { type: 'text' };
 import walEnd from './wal-end.sh?raw' with { type: 'text' };
 import { walKeepSize } from './wal-keep-size.ts';
+import writeSettings from './write-settings.sh?raw' with { type: 'text' };
 
 /** Builds a command that runs in the container of the running server. */
 export const inServer = (scripts: readonly string[], ...args: readonly string[]): readonly string[] =>
@@ -200,6 +203,10 @@ export const postgresqlBackup: BackupProfile = {
     needs: walKeepSize(inServer),
     unreplayable: inServer(['LOCATIONS=$1; shift', unreplayable], '{locations}', '{from}', '{term}', '{to}', '{since}'),
     batches: { room: onFiles([`echo $(($(stat -f -c '%a * %S' "$PGDATA/pg_wal/")))`]), replay: recovery('shutdown') },
+    settings: {
+      read: inServer([assign('SETTINGS_SQL', SETTINGS), readSettings]),
+      write: onFiles([writeSettings]),
+    },
     stopped: {
       follows: onFiles([UNLESS_EMPTY, programs, stoppedControl, hasFollowed], '{term}'),
       end: onFiles([programs, stoppedControl, walEnd]),

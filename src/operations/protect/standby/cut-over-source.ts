@@ -63,7 +63,7 @@ export async function sourceStandbyObjects(
   return standbyObjects({ namespace, name, spec, annotations: Object.fromEntries(ofIdentity) });
 }
 
-const leaderOf = async (context: Context, set: StatefulSet) =>
+export const leaderOf = async (context: Context, set: StatefulSet) =>
   openSource({ ...context, report: () => {} }, await workloadOf(context, set));
 
 /** @throws OperationError if stopping the database here would lose something that is in no log, or would get stuck */
@@ -84,6 +84,8 @@ export async function checkCanLeave(context: Context, set: StatefulSet): Promise
       'volatile-data',
       `the rows of ${listed(survey.volatile)} are in no log, and would be lost`,
     );
+  const slots = survey?.missing.filter(({ name }) => name.startsWith('replication slot ')) ?? [];
+  if (slots.length > 0) context.note(`a promoted standby lacks the ${listed(slots.map(({ name }) => name))}`);
   const onlyOnReplica = await examineReplicas(context, { set, profile });
   if (onlyOnReplica) refuseUnlessAccepted(context, 'replica-data', onlyOnReplica);
   await checkSharedPositions(context, set);

@@ -1,5 +1,7 @@
 // Moves a database to its standby in another cluster, without losing a write. The old volumes become the standby.
 
+import { SECRETS } from '../../../client/resources.ts';
+import type { KubeObject } from '../../../schema/object.ts';
 import { occupantOf } from '../../backup/standby/follow.ts';
 import { readRecord } from '../../backup/standby/record.ts';
 import { baseOf } from '../../backup/standby/run.ts';
@@ -16,6 +18,7 @@ import {
   type PlannedStep,
   type TransferOptions,
 } from '../../base/context.ts';
+import { nullIfMissing } from '../../base/reads.ts';
 import { type Acceptance, accepting } from '../../custody/risks.ts';
 import type { ProtectResult } from '../options.ts';
 import { protectPromoted, servingHook } from '../recover.ts';
@@ -96,7 +99,9 @@ export async function cutOver(
     sourceKey: string | undefined,
     keyFile: string | undefined,
   ): Promise<CutOverResult> => {
-    const target: Site = { standby, store, keyFile };
+    const sourceSecret = (secret: string): Promise<KubeObject | null> =>
+      from.client.get<KubeObject>({ ...SECRETS, namespace }, secret).catch(nullIfMissing);
+    const target: Site = { standby, store, keyFile, sourceSecret };
     const planned: Site = { standby: lastOf(objects), store, keyFile: sourceKey };
     const prepare = async () => {
       const base = await baseOf(target);

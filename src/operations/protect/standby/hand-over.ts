@@ -18,9 +18,10 @@ import { waitUntil } from '../../changes/wait.ts';
 import { startReplicaSets } from '../../custody/swap/replica-sets.ts';
 import { workloadOf } from '../../workload/database.ts';
 import { findLeader } from '../../workload/leader.ts';
+import { checkAudit, readForAudit } from './audit.ts';
 import { checkCanLeave, checkpoint, type Subject, setOf, shipLog } from './cut-over-source.ts';
 
-export interface HandOver extends Subject {
+interface HandOver extends Subject {
   readonly base: StoredBackup;
   /** The source is locked only while it is stopped, because a lock holds up its failover. */
   readonly from: Context;
@@ -42,6 +43,12 @@ const SHORT_ROUND_MS = 10_000;
 const MOST_ROUNDS = 3;
 /** After a round that took longer, the source is checked again. */
 const LONG_ROUND_MS = 60_000;
+
+const NO_SETTINGS = 'its configuration files could not be shipped. "perdure backup --log" says why';
+
+/** The source adds them once it has seen the standby's marker. */
+const shipsSettings = ({ planned: { target, pieces } }: Standing): boolean =>
+  target.commands.log?.settings === undefined || pieces.at(-1)?.backup.status.settings !== undefined;
 
 /** @throws OperationError unless the standby has the data up to this position, or more of the same log */
 async function catchUpTo({ target, base }: HandOver, wanted: Position, how: CatchUp): Promise<Standing> {
@@ -65,11 +72,17 @@ async function approach(order: HandOver) {
       await checkCanLeave(from, set);
       await checkpoint(from, set);
     }
+    const reading = round === 1 ? await readForAudit(from, set) : undefined;
     const began = clock.monotonic();
     const last = await shipLog(from, source, order);
-    const standing = await catchUpTo(order, positionOf(last), { pauses: true, maySeed: round === 1 });
+    const how = { pauses: true, maySeed: round === 1, measurement: reading?.measurement ?? {} };
+    const standing = await catchUpTo(order, positionOf(last), how);
+    if (reading !== undefined) await checkAudit(target, standing, reading);
     if (round === 1) await checkAccepted(target.context, standing.planned.target);
     tookMs = clock.monotonic() - began;
+    const hasSettings = shipsSettings(standing);
+    if (!hasSettings && round === MOST_ROUNDS) throw new OperationError(NO_SETTINGS);
+    if (!hasSettings) continue;
     if (round === MOST_ROUNDS || tookMs < SHORT_ROUND_MS) return { last, since: generationOf(standing.takeovers) };
   }
 }

@@ -38,7 +38,7 @@ const IN_CLUSTER = [
   allow('perdure.dev', ['dataprofiles'], ['list']),
 ];
 
-export interface StandbyOrder {
+interface StandbyOrder {
   readonly namespace: string;
   readonly name: string;
   readonly spec: Omit<StandbySpec, 'serviceAccountName'>;

@@ -1,10 +1,7 @@
 // Reaches a store as the Jobs of a Standby or a BackupSchedule do, so that a cut-over needs no credentials or key.
 
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import type { KubeObject } from '../../../schema/object.ts';
-import { withBorrowedStore } from '../../backup/stores/borrowed.ts';
+import { withBorrowedKey, withBorrowedStore } from '../../backup/stores/borrowed.ts';
 import type { BackupStore } from '../../backup/stores/store.ts';
 import { type Context, failedTo, OperationError } from '../../base/context.ts';
 import type { StandbySpec } from '../../base/standby.ts';
@@ -36,11 +33,5 @@ export async function withKeyOf<T>(
   const { secret, key = 'key' } = spec.encryptionKey;
   const { [key]: text } = await readEntries(context, metadata.namespace ?? '', secret);
   if (text === undefined) throw new OperationError(`Secret ${secret} has no entry "${key}"`);
-  const directory = mkdtempSync(join(tmpdir(), 'perdure-key-'));
-  try {
-    writeFileSync(join(directory, 'key'), text, { mode: 0o600 });
-    return await work(join(directory, 'key'));
-  } finally {
-    rmSync(directory, { recursive: true, force: true });
-  }
+  return withBorrowedKey(text, work);
 }

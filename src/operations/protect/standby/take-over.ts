@@ -151,7 +151,7 @@ export function promoteStandby(
     if (!isClaimed) await claim(session, found, plan);
     const { holdsUntil } = session.record.copy!.position;
     session.context.note(
-      `the standby has the writes until ${holdsUntil}. If its source still runs but cannot reach the store, nothing here can stop it: keep clients away from it. It is held once it sees the claim`,
+      `the standby has the writes until ${holdsUntil}. If its source still runs but ships no log, nothing here can stop it: keep clients away from it. It is held once it sees the claim`,
     );
     return putIntoService(session, base, onServing);
   });

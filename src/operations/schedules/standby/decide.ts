@@ -9,7 +9,7 @@ import { RETURNING, type Standby, type StandbyStatus } from '../../base/standby.
 import type { JobState } from '../decide.ts';
 import { jobName } from '../job.ts';
 
-export interface StandbySnapshot {
+interface StandbySnapshot {
   readonly standby: Standby;
   /** That of the run in the status, unless it is recorded as ended. */
   readonly job: JobState | undefined;

@@ -1,21 +1,21 @@
 // Point-in-time recovery from the binary log.
-import { LogBroken, type LogDriver, type LogSource, type Measurement } from '../../log-driver.ts';
+import { LogBroken, type LogDriver, type LogSource } from '../../log-driver.ts';
 import { shell } from '../../shell/script.ts';
 import type { Flavor } from '../client.ts';
 import { formatGtidSet, type GtidSet, isWithin } from '../gtid-set.ts';
 import type { Coordinates } from '../server.ts';
+import { audit, measure } from './audit.ts';
 import type { LastWrite } from './commit-times.ts';
 import { parseGtids } from './events.ts';
 import logEnd from './log-end.sh?raw' with { type: 'text' };
 import logRead from './log-read.sh?raw' with { type: 'text' };
 import logTables from './log-tables.sh?raw' with { type: 'text' };
-import measureScript from './measure.sh?raw' with { type: 'text' };
-import measureQueries from './measure-queries.sh?raw' with { type: 'text' };
 import { MAX_REASONS, pieceOf } from './piece.ts';
 import { FIRST_EVENT, type Place, placeOf } from './place.ts';
-import { countsIn, rowsIn, valueIn } from './printed.ts';
+import { rowsIn, valueIn } from './printed.ts';
 import { replay } from './replay.ts';
-import { inServer, LARGE_VALUES } from './scripts.ts';
+import { inServer } from './scripts.ts';
+import { settings } from './settings.ts';
 import { readStopped } from './stopped.ts';
 
 const keyOf = ({ file, offset }: Coordinates): string => `${file}:${offset}`;
@@ -91,15 +91,11 @@ async function end(flavor: Flavor, source: LogSource, earlier: readonly string[]
   };
 }
 
-async function measure(flavor: Flavor, source: LogSource): Promise<Measurement | undefined> {
-  const text = await source.text(inServer(flavor, [...LARGE_VALUES, 'find_fitting', measureQueries, measureScript]));
-  const [[gtids = 'NULL'] = []] = rowsIn(text, 'marker');
-  return gtids === 'NULL' ? undefined : { cursor: JSON.stringify({ gtids }), counts: countsIn(text) };
-}
-
 export const binaryLog = (flavor: Flavor): LogDriver => ({
   end: (source, earlier) => end(flavor, source, earlier),
   measure: (source) => measure(flavor, source),
+  audit: audit(flavor),
+  settings: flavor === 'mysql' ? settings(flavor) : undefined,
   whyNoBase(messages) {
     const [, verdict = 'its place in the binary log is unknown'] = /^perdure-log-base: (.*)/m.exec(messages) ?? [];
     return verdict === 'ok' ? null : verdict;

@@ -28,6 +28,14 @@ function lastNumberOf(source: string, gtids: GtidSet): bigint {
   return ends.reduce((a, b) => (a > b ? a : b), 0n);
 }
 
+/** Whether the data has a transaction that is later than `place`. A MariaDB position names only its last server. */
+function isPast(data: GtidSet, place: GtidSet): boolean {
+  const [source] = data.keys();
+  const hasOneDomain = [...data.keys()].every((each) => isOfMariadb(each) && each.startsWith('0-'));
+  if (source === undefined || !hasOneDomain) return !isWithin(data, place);
+  return lastNumberOf(source, data) > lastNumberOf(source, place);
+}
+
 /** The GTID after which the replayed transactions are numbered. */
 function lastOf(logged: GtidSet): Replay['last'] {
   const [source] = [...logged.keys()].filter((each) => !each.includes(':')).sort();
@@ -53,7 +61,7 @@ export async function replay(flavor: Flavor, access: ReplayAccess): Promise<Repl
   const restored = union(gtidsAt(access.from), snapshot);
   const archived = gtidsAt(access.to);
   const measured = access.marker === undefined ? undefined : gtidsAt(access.marker);
-  const precedesBackup = measured !== undefined && isWithin(measured, restored) && !isWithin(snapshot, measured);
+  const precedesBackup = measured !== undefined && isWithin(measured, restored) && isPast(snapshot, measured);
   const marker = precedesBackup ? undefined : measured;
   const last = lastOf(logged);
   const at = access.at && (isOfMariadb(last.source) ? wholeSecond(access.at) : access.at);

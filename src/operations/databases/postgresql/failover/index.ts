@@ -1,7 +1,5 @@
-import { pathsOf } from '../../conventions.ts';
 import { assign, compact, shell } from '../../shell/script.ts';
 import { NO_STANDBY, type StandbyDriver } from '../../standby-driver.ts';
-import { FAMILIES } from '../images.ts';
 import { LOGIN, psql } from '../login.ts';
 import attach from './attach.sh?raw' with { type: 'text' };
 import { hasDiverged } from './compare-logs.ts';
@@ -11,7 +9,6 @@ import locked from './locked.sh?raw' with { type: 'text' };
 import logEndSql from './log-end.sql?raw' with { type: 'text' };
 import markOverwritten from './mark-overwritten.sh?raw' with { type: 'text' };
 import measure from './measure.sh?raw' with { type: 'text' };
-import mountsSql from './mounts.sql?raw' with { type: 'text' };
 import promote from './promote.sh?raw' with { type: 'text' };
 import prove from './prove.sh?raw' with { type: 'text' };
 import readSource from './read-source.sh?raw' with { type: 'text' };
@@ -21,7 +18,7 @@ import { reportFrom } from './report.ts';
 import resume from './resume.sh?raw' with { type: 'text' };
 import seenShutdown from './seen-shutdown.sh?raw' with { type: 'text' };
 import session from './session.sh?raw' with { type: 'text' };
-import settingsSql from './settings.sql?raw' with { type: 'text' };
+import { MOUNTS, SETTINGS } from './settings.ts';
 import silence from './silence.sh?raw' with { type: 'text' };
 import sourceSql from './source.sql?raw' with { type: 'text' };
 import startsEmpty from './starts-empty.sh?raw' with { type: 'text' };
@@ -36,10 +33,6 @@ const SLOW = { timeoutMs: 11 * 60_000 };
 const MAX_SETTINGS_BYTES = 8 * 2 ** 20;
 const IS_EMPTY = new Map(Object.entries({ empty: true, recorded: false }));
 
-/** Without its marker file, an entrypoint would run the chart's init scripts again on a promoted standby's data. */
-const MARKERS = pathsOf(FAMILIES, 'markers').map((name) => `../${name}`);
-const MOUNTS = compact(mountsSql);
-export const SETTINGS = compact(settingsSql).replace('MARKERS', MARKERS.join()).replace('MOUNTS', MOUNTS);
 /** Shell code for a step, which defines `take_settings`. */
 export const TAKE_SETTINGS: string = `${assign('SETTINGS_SQL', SETTINGS)}\n${takeSettings}`;
 const SILENT = `synchronous_standby_names = 'ANY 1 (${NO_STANDBY})'`;

@@ -1,7 +1,8 @@
 import { type Reason, reasons } from '../../../base/reason.ts';
 import { assign, compact, shell } from '../../shell/script.ts';
 import type { SourceReport, StandbySetDriver } from '../../standby-set-driver.ts';
-import { SETTINGS, step, TAKE_SETTINGS } from '../failover/index.ts';
+import { step, TAKE_SETTINGS } from '../failover/index.ts';
+import { SETTINGS } from '../failover/settings.ts';
 import { LOGIN, psql } from '../login.ts';
 import admit from './admit.sh?raw' with { type: 'text' };
 import adoptSettings from './adopt-settings.sh?raw' with { type: 'text' };

@@ -1,8 +1,9 @@
 // The database of the benchmarks of restores, and pgBackRest as they run it.
-import { postgres } from '../../tests/rig/backups/postgres.ts';
-import { claimTemplate, S3_KEYS } from '../../tests/rig/backups/site.ts';
-import { psql, rows, sh } from '../../tests/rig/backups/transfers.ts';
-import type { Kube } from '../../tests/rig/kubectl.ts';
+
+import type { Kube } from '../kubectl.ts';
+import { postgres } from './postgres.ts';
+import { claimTemplate, S3_KEYS } from './site.ts';
+import { psql, rows, sh } from './transfers.ts';
 
 export function database(...settings: string[]) {
   const [service, set] = postgres('db');

@@ -1,0 +1,33 @@
+// No log has a server's configuration files, so each piece for a standby has a copy. A rule that locks a client out would
+// otherwise be gone after a promotion.
+
+import { type Context, failedTo } from '../../base/context.ts';
+import { loaderOf, locationsOf } from '../restore/load.ts';
+import type { DatabaseRun } from '../restore/run.ts';
+import { followedUntil } from '../retention/standby-markers.ts';
+import type { Source } from '../source.ts';
+import type { StoredBackup } from '../stored.ts';
+import type { BackupStore } from '../stores/store.ts';
+
+/** Undefined if the source has no standby or no such files. A failure does not keep the log from being saved. */
+export async function settingsForStandby(context: Context, store: BackupStore, { set, commands, member }: Source) {
+  const command = commands.log?.settings?.read;
+  if (command === undefined || store.createOnce === undefined) return undefined;
+  const { namespace = '', name: statefulSet = '' } = set.metadata;
+  if ((await followedUntil(store, { namespace, statefulSet })) <= context.clock.now()) return undefined;
+  return member.text(command).catch(({ message }: Error) => {
+    context.signal.throwIfAborted();
+    context.warn('fallback', `the log is saved without the configuration files that its standby needs: ${message}`);
+    return undefined;
+  });
+}
+
+/** Call it before the pieces are replayed. */
+export async function takeSettings(run: DatabaseRun, pieces: readonly StoredBackup[]): Promise<void> {
+  const command = run.target.commands.log?.settings?.write;
+  const piece = pieces.findLast(({ backup }) => backup.status.settings !== undefined);
+  if (command === undefined || piece === undefined) return;
+  await loaderOf(run)
+    .run(command, locationsOf(run), { input: piece.data(piece.backup.status.settings) })
+    .catch(failedTo(run.context, 'the configuration files could not be written'));
+}

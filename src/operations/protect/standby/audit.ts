@@ -1,0 +1,46 @@
+// Before a cut-over stops the database, its standby must be seen to have the same rows and accounts.
+
+import type { Measurement } from '../../backup/history/measurement-file.ts';
+import { logSourceOf } from '../../backup/log-source.ts';
+import { contentsOf, countedIn } from '../../backup/proof/contents.ts';
+import { loaderOf, locationsOf } from '../../backup/restore/load.ts';
+import type { Standing } from '../../backup/standby/catch-up.ts';
+import { doubtsAboutLogins } from '../../backup/standby/compare.ts';
+import type { Session } from '../../backup/standby/session.ts';
+import { mount } from '../../backup/standby/volumes.ts';
+import { type Context, OperationError } from '../../base/context.ts';
+import type { StatefulSet } from '../../base/observed.ts';
+import { rowsOf } from '../../workload/transfer/member.ts';
+import { leaderOf } from './cut-over-source.ts';
+
+interface Reading {
+  readonly measurement: Measurement;
+  readonly logins: string;
+}
+
+const NOT_COMPARED =
+  'it could not be compared with its standby, because of a schema change or a slow statement. Try again later';
+
+/** Reads all rows of the database. Undefined if its log has every write. Ship the log afterwards. */
+export async function readForAudit(context: Context, set: StatefulSet): Promise<Reading | undefined> {
+  const { commands, member } = await leaderOf(context, set);
+  const audit = commands.log?.audit;
+  if (audit === undefined) return undefined;
+  context.report({ kind: 'step', step: 'count', description: 'read the database, to compare its standby with it' });
+  const measured = await audit.measure(logSourceOf(member));
+  if (measured === undefined) throw new OperationError(NOT_COMPARED);
+  const measurement = { contents: contentsOf(countedIn(rowsOf(measured.counts))), marker: measured.cursor };
+  return { measurement, logins: await member.text(audit.logins.running) };
+}
+
+/** @throws OperationError unless the standby, which has replayed the log since the reading, has the same */
+export async function checkAudit(target: Session, { copy, planned }: Standing, reading: Reading): Promise<void> {
+  if (copy.comparison === undefined) throw new OperationError(NOT_COMPARED);
+  const run = await mount(target, planned, copy);
+  // The command creates an account for itself, which must not stay behind.
+  await target.save({ copy: { ...copy, isChanging: true } });
+  const logins = await loaderOf(run).text(run.target.commands.log!.audit!.logins.replayed, locationsOf(run));
+  const doubts = doubtsAboutLogins(reading.logins, logins);
+  await target.save({ copy: { ...copy, doubts } });
+  if (doubts.length > 0) throw new OperationError(`the standby does not follow: ${doubts[0]}`);
+}
