@@ -96,6 +96,7 @@ describe("the README's commands on stock PostgreSQL", () => {
       'datapolicies/status',
       'events',
       'mutatingwebhookconfigurations',
+      'standbys/status',
       'validatingwebhookconfigurations',
     ]);
     expect(writing(jobs)).toEqual([]);

@@ -125,10 +125,12 @@ export async function rehearse(context: Context, site: Site, options: RestoreOpt
   );
   await advancing(execution);
   const result = await execution.finish();
-  if (!result.verified)
+  // A verbatim log has checksums, so counts are enough to show that none of it is missing.
+  const isCounted = base.backup.status.log?.cursors === undefined && result.evidence === 'counted';
+  if (!result.verified && !isCounted)
     context.harm(
       'wrong-result',
-      'the standby can be promoted, but its data was not compared with the source. Run "perdure backup --log --measure" there, and rehearse at once',
+      'the standby can be promoted, but its data was not compared in full with the source. Run "perdure backup --log --measure" there, and rehearse at once',
     );
   await execution.sweep();
   return { ...result, warnings: context.warnings };

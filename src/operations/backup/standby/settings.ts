@@ -14,7 +14,8 @@ export async function settingsForStandby(context: Context, store: BackupStore, {
   const command = commands.log?.settings?.read;
   if (command === undefined || store.createOnce === undefined) return undefined;
   const { namespace = '', name: statefulSet = '' } = set.metadata;
-  if ((await followedUntil(store, { namespace, statefulSet })) <= context.clock.now()) return undefined;
+  const until = await followedUntil(store, { namespace, statefulSet }).catch(() => 0);
+  if (until <= context.clock.now()) return undefined;
   return member.text(command).catch(({ message }: Error) => {
     context.signal.throwIfAborted();
     context.warn('fallback', `the log is saved without the configuration files that its standby needs: ${message}`);
