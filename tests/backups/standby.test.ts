@@ -58,7 +58,7 @@ describe.skipIf(!canRun)('a standby in another cluster', () => {
       });
 
       for (const [what, [logged, notLogged]] of Object.entries<string[]>(unlogged))
-        step(`is refused without an unlogged change to a ${what}, until the next backup`, async () => {
+        step(`is refused without an unlogged change to one ${what}, until the next backup`, async () => {
           await pair.sql('prod', `${logged} SET sql_log_bin = 0; ${notLogged}`);
           const began = Date.now();
           await expect(pair.run('prod', ...pair.switchover('dr'))).rejects.toThrow('it differs from its source');
@@ -111,7 +111,7 @@ describe.skipIf(!canRun)('a standby in another cluster', () => {
         await expect(pair.run('dr', ...recover, '--source-is-gone')).rejects.toThrow('--accept lost-commits');
         await pair.run('dr', ...recover, '--source-is-gone', '--accept', 'lost-commits');
         lost = await pair.lostIn('dr');
-        say(`${name}: ${(lostAt - lost[0].time) / 1000} s of writes are missing`);
+        say(`${name}: ${Math.max(0, lostAt - lost[0].time) / 1000} s of writes are missing`);
         const firstLost = pair.acknowledged.indexOf(lost[0]);
         expect(lost[0].time).toBeGreaterThanOrEqual(Date.parse(shipped));
         expect(

@@ -29,7 +29,8 @@ const {
   volatile: _volatile,
   ...declarable
 } = builtIn.backup;
-const spec = JSON.parse(JSON.stringify({ ...builtIn, backup: declarable }));
+const log = { ...declarable.log, stopped: undefined, settings: undefined };
+const spec = JSON.parse(JSON.stringify({ ...builtIn, backup: { ...declarable, log } }));
 let source: TestCluster;
 let other: TestCluster;
 

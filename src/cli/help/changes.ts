@@ -72,6 +72,7 @@ export const CHANGES: Task = {
     },
     switchover: {
       summary: 'change the leader',
+      flags: { 'New leader': '--to', 'Another cluster': '--to-context --to-kubeconfig --on-serving' },
       examples: {
         'Promote a follower that has caught up': 'perdure switchover sts/db',
         'Choose the new leader': 'perdure switchover sts/db --to db-1',

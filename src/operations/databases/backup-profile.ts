@@ -59,6 +59,7 @@ export interface LogCommands {
    * the server has been a follower in `{term}` until it stopped, or has no data.
    */
   readonly stopped?: { readonly end: Command; readonly save: Command; readonly follows: Command };
+  /** Built-in profiles only. */
   readonly settings?: SettingsFiles;
 }
 

@@ -104,6 +104,7 @@ describe.each(PROFILES)('the profile $name', (profile) => {
       adoptPassword: undefined,
       logins: undefined,
       accounts: undefined,
+      ...(spec.backup.log?.stopped && { log: { ...spec.backup.log, stopped: undefined, settings: undefined } }),
     };
     const object = { apiVersion: 'perdure.dev/v1alpha1', kind: 'DataProfile', metadata: { name }, spec };
     expect(checkedProfile(JSON.parse(JSON.stringify(object))).name).toBe(name);

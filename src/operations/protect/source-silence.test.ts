@@ -7,6 +7,12 @@ it('does not take an unreadable log piece for a source that is gone', async () =
   store.files.set('log.db.u.d.1-9-0000/backup.yaml', Buffer.from('{'));
   const status = { holdsUntil: '1970-01-01T00:00:01Z', log: { database: 'd' } };
   const backup = { metadata: {}, spec: { statefulSet: 'db', uid: 'u' }, status };
-  const silence = confirmSilence({ clock: { now: () => 9000 } }, { store, backup }, { time: 2000, hasLog: true }, 5000);
+  const silence = confirmSilence(
+    { clock: { now: () => 9000 } },
+    { store, backup },
+    { time: 2000, hasLog: true },
+    5000,
+    { isServing: true },
+  );
   await expect(silence).rejects.toThrow('may still be running');
 });

@@ -84,8 +84,6 @@ export async function checkCanLeave(context: Context, set: StatefulSet): Promise
       'volatile-data',
       `the rows of ${listed(survey.volatile)} are in no log, and would be lost`,
     );
-  const slots = survey?.missing.filter(({ name }) => name.startsWith('replication slot ')) ?? [];
-  if (slots.length > 0) context.note(`a promoted standby lacks the ${listed(slots.map(({ name }) => name))}`);
   const onlyOnReplica = await examineReplicas(context, { set, profile });
   if (onlyOnReplica) refuseUnlessAccepted(context, 'replica-data', onlyOnReplica);
   await checkSharedPositions(context, set);
