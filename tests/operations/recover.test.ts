@@ -211,7 +211,7 @@ it('waits for one run of the log, and notices a source that still writes', async
   const { stored } = await findBackup(choice());
   const before = await lastWriteOf(stored);
   await save();
-  await expect(confirmSilence(contextOf({}), stored, before, 0)).rejects.toThrow('still running');
+  await expect(confirmSilence(contextOf({}), stored, before, 0, { isServing: true })).rejects.toThrow('still running');
 });
 
 it('labels a copy, but not what it shares, and gives it no schedule', async () => {

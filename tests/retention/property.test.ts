@@ -64,7 +64,7 @@ it.each([
   ],
   ['trusts a clock that is ahead', 'Math.min(timeOf(taken), second)', 'timeOf(taken)', 'the period is kept'],
   ['trusts an incomplete listing', 'listingError !== undefined', 'false', NEWEST],
-  ['ignores a running restore', 'expiresAt > agreedTime(facts)', 'false', 'nothing goes during a restore'],
+  ['ignores a running restore', 'expiresAt > agreedTime(facts) &&', 'false &&', 'nothing goes during a restore'],
   [
     'drops the log from before a change',
     "['Outdated', 'LastVerified'",
