@@ -108,6 +108,8 @@ describe.skipIf(!canRun || !hasEmulator('s3') || !IMAGES.every(canBuild))('a sta
     const before = await pair.volumes('dr');
     await onSource('protect', 'sts/pg', '--failover', '--yes');
     await untilArmed('prod');
+    // A new follower lacks the log from before its copy, so a switchover before the next log run would leave a gap.
+    await pair.untilCaughtUp('dr');
     await onSource('switchover', 'sts/pg');
     await pair.untilCaughtUp('dr');
     expect(await pair.volumes('dr')).toEqual(before);
