@@ -17,7 +17,7 @@ export const RISKS = {
   },
   'side-effects': {
     harm: 'A restarted member may not come back, may get another image or other settings, or may apply changes that it was holding back.',
-    commands: `${RESTARTS}, \`restore --overwrite\``,
+    commands: `${RESTARTS}, \`restore --overwrite\`, \`switchover --to-context\``,
   },
   'role-reset': {
     harm: 'A restart may undo a manual failover, or leave two leaders for a while.',
@@ -105,7 +105,7 @@ export const RISKS = {
   },
   'other-data': {
     harm: 'A restore may give you older, fewer or other data than you asked for.',
-    commands: '`restore`',
+    commands: '`restore`, `switchover --to-context`',
   },
   'partial-backup': {
     harm: 'A backup lacks some of the data, such as the messages of a running RabbitMQ.',

@@ -25,7 +25,8 @@ export const doubtsIn = (outcome: Outcome | undefined): readonly string[] =>
 
 /** The arguments are what `Audit.logins` has printed. */
 export function doubtsAboutLogins(source: string, standby: string): readonly string[] {
-  const [before, after] = [parseLogins(source, null), parseLogins(standby, null)];
+  const before = parseLogins(source, null);
+  const after = parseLogins(standby, null);
   const compared = { isDescendant: true, hasSecret: () => false };
   const [harm] = accessHarms({ ...compared, before, after });
   if (harm !== undefined) return [differs(harm.text.split('. ')[0]!)];

@@ -10,6 +10,8 @@ import type { Session } from '../../backup/standby/session.ts';
 import { mount } from '../../backup/standby/volumes.ts';
 import { type Context, OperationError } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';
+import { listed } from '../../base/text.ts';
+import { refuseUnlessAccepted } from '../../custody/risks.ts';
 import { rowsOf } from '../../workload/transfer/member.ts';
 import { leaderOf } from './cut-over-source.ts';
 
@@ -29,13 +31,22 @@ export async function readForAudit(context: Context, set: StatefulSet): Promise<
   context.report({ kind: 'step', step: 'count', description: 'read the database, to compare its standby with it' });
   const measured = await audit.measure(logSourceOf(member));
   if (measured === undefined) throw new OperationError(NOT_COMPARED);
-  const measurement = { contents: contentsOf(countedIn(rowsOf(measured.counts))), marker: measured.cursor };
+  const tables = countedIn(rowsOf(measured.counts));
+  const unread = tables.flatMap(({ name, atLeast }) => (atLeast === null ? name : []));
+  if (unread.length > 0)
+    refuseUnlessAccepted(
+      context,
+      'other-data',
+      `${listed(unread, 5)} cannot be compared with the standby without blocking writers, so a write that was not logged would be lost`,
+    );
+  const measurement = { contents: contentsOf(tables), marker: measured.cursor };
   return { measurement, logins: await member.text(audit.logins.running) };
 }
 
 /** @throws OperationError unless the standby, which has replayed the log since the reading, has the same */
 export async function checkAudit(target: Session, { copy, planned }: Standing, reading: Reading): Promise<void> {
-  if (copy.comparison === undefined) throw new OperationError(NOT_COMPARED);
+  const isAccepted = copy.comparison?.result === 'unknown' && target.context.accepted?.includes('other-data');
+  if (copy.comparison?.result !== 'passed' && !isAccepted) throw new OperationError(NOT_COMPARED);
   const run = await mount(target, planned, copy);
   // The command creates an account for itself, which must not stay behind.
   await target.save({ copy: { ...copy, isChanging: true } });

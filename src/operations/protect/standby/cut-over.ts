@@ -65,7 +65,8 @@ async function checkDirection(
   if (there === 'leaving' || there === 'returning' || here === 'promoting')
     throw new OperationError('a cut-over in the other direction has not finished. Run that command again');
   const isUnderWay = here === 'leaving' || here === 'returning';
-  const [leaving, arriving] = [await occupantOf(from, source, base), await occupantOf(to, target, base)];
+  const leaving = await occupantOf(from, source, base);
+  const arriving = await occupantOf(to, target, base);
   if (isUnderWay || (leaving === 'none' && (there === 'promoting' || there === 'leading'))) return 'under-way';
   if (leaving !== 'leader') throw new OperationError('the database does not lead in the cluster of --context');
   if (arriving !== 'none') throw new OperationError('the other cluster has a database in the place of its standby');

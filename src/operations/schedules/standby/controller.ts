@@ -117,7 +117,8 @@ export class Standbys {
     const { status, requeueMs } = decideStandby({ ...snapshot, now: clock.now() });
     if (deepEqual(status, standby.status)) return requeueMs;
     const stored = await client.update<Standby>(target, { ...standby, status }, 'status');
-    const [before, after] = [currentIn(standby.status), currentIn(status)!];
+    const before = currentIn(standby.status);
+    const after = currentIn(status)!;
     if (before?.reason !== after.reason)
       this.#recorder.event(stored, after.status === 'False' ? 'Warning' : 'Normal', after.reason, after.message);
     const hasEnded =
