@@ -26,7 +26,7 @@ describe.skipIf(!canRun)('a standby in another cluster', () => {
   for (const [name, cloudName] of CASES)
     describe.skipIf(!hasEmulator(cloudName))(`of ${name}, through ${cloudName}`, () => {
       const cloud = new EmulatedCloud(cloudName);
-      const { settings, unlogged = {} } = ENGINES[name];
+      const { settings, unlogged } = ENGINES[name];
       let pair: Pair;
       const step = steps(() => pair.describe());
       const volumes = async () => [await pair.volumes('prod'), await pair.volumes('dr')];
@@ -57,15 +57,25 @@ describe.skipIf(!canRun)('a standby in another cluster', () => {
         expect(await volumes()).toEqual(before);
       });
 
-      for (const [what, [logged, notLogged]] of Object.entries<string[]>(unlogged))
-        step(`is refused without an unlogged change to one ${what}, until the next backup`, async () => {
-          await pair.sql('prod', `${logged} SET sql_log_bin = 0; ${notLogged}`);
-          const began = Date.now();
-          await expect(pair.run('prod', ...pair.switchover('dr'))).rejects.toThrow('it differs from its source');
-          expect(pair.since(began).sides).toEqual(['prod']);
-          await pair.backUp('prod');
-          await pair.untilCaughtUp('dr');
+      async function refusesUnlogged([logged, notLogged]: string[]): Promise<void> {
+        await pair.sql('prod', `${logged} SET sql_log_bin = 0; ${notLogged}`);
+        const began = Date.now();
+        await expect(pair.run('prod', ...pair.switchover('dr'))).rejects.toThrow('it differs from its source');
+        expect(pair.since(began).sides).toEqual(['prod']);
+        await pair.backUp('prod');
+        await pair.untilCaughtUp('dr');
+      }
+
+      if (unlogged) {
+        step('is refused with a table that cannot be compared', async () => {
+          await pair.sql('prod', 'CREATE TABLE shop.plain (n INT) ENGINE = MyISAM; INSERT INTO shop.plain VALUES (1);');
+          await expect(pair.run('prod', ...pair.switchover('dr'))).rejects.toThrow(/shop.*plain.*--accept other-data/s);
+          await pair.sql('prod', 'DROP TABLE shop.plain;');
         });
+        step('is refused without an unlogged change to an account, until the next backup', () =>
+          refusesUnlogged(unlogged.account),
+        );
+      }
 
       for (const [index, to] of (['dr', 'prod', 'dr', 'prod'] as SideName[]).entries())
         step(`takes over in ${to} without a loss or a copy (${index + 1})`, async () => {
@@ -88,6 +98,14 @@ describe.skipIf(!canRun)('a standby in another cluster', () => {
         expect(await volumes()).toEqual(before);
       });
 
+      if (unlogged)
+        step('is refused without an unlogged row, and keeps the volume on which it has led', async () => {
+          const [led] = await pair.volumes('dr');
+          await refusesUnlogged(unlogged.row);
+          expect(await pair.volumes('dr')).toEqual(expect.arrayContaining([led]));
+          expect(await pair.run('dr', 'volumes', 'kept', '-n', name)).toContain('writes that were not logged');
+        });
+
       let lost: Awaited<ReturnType<Pair['lostIn']>>;
 
       step('is promoted once its source is cut off from the store', async () => {
@@ -108,7 +126,10 @@ describe.skipIf(!canRun)('a standby in another cluster', () => {
         await pair.cutOff('prod');
         const lostAt = Date.now();
         // The last cut-over is recent.
-        await expect(pair.run('dr', ...recover, '--source-is-gone')).rejects.toThrow('--accept lost-commits');
+        for (const more of [['--dry-run'], []])
+          await expect(pair.run('dr', ...recover, '--source-is-gone', ...more)).rejects.toThrow(
+            '--accept lost-commits',
+          );
         await pair.run('dr', ...recover, '--source-is-gone', '--accept', 'lost-commits');
         lost = await pair.lostIn('dr');
         say(`${name}: ${Math.max(0, lostAt - lost[0].time) / 1000} s of writes are missing`);

@@ -10,6 +10,7 @@
 #   bed.sh uninstall-operator
 #   bed.sh prepare-adoption     install this checkout's tarball and push the image that adoption.test.ts needs
 #   bed.sh prepare-pipelines    get the programs that pipelines.test.ts needs
+#   bed.sh prepare-standby      push the images of MariaDB and MySQL that tests/backups/standby.test.ts needs
 #   bed.sh prepare-rivals       build and install CloudNativePG, for bench/failover; needs Go
 #   bed.sh power-off NODE       cut the node's link, then kill all its processes
 #   bed.sh power-on NODE        start a node again, or add it
@@ -103,10 +104,11 @@ case $command in
   build-operator) require_up; push_operator_image ;;
   prepare-adoption) require_up; prepare_adoption ;;
   prepare-pipelines) require_up; prepare_pipelines ;;
+  prepare-standby) require_up; push_mysql_images ;;
   prepare-rivals) require_up; prepare_rivals ;;
   install-operator) require_up; install_operator "$@" ;;
   uninstall-operator) require_up; uninstall_operator ;;
   power-off) require_up; require_node "${1:-}"; power_off "$1" ;;
   power-on) require_up; require_node "${1:-}"; power_on "$1" ;;
-  *) sed -n '2,16s/^# \?//p' "$0" >&2; exit 2 ;;
+  *) sed -n '2,17s/^# \?//p' "$0" >&2; exit 2 ;;
 esac

@@ -17,7 +17,7 @@ export const RISKS = {
   },
   'side-effects': {
     harm: 'A restarted member may not come back, may get another image or other settings, or may apply changes that it was holding back.',
-    commands: `${RESTARTS}, \`restore --overwrite\`, \`switchover --to-context\``,
+    commands: `${RESTARTS}, \`restore --overwrite\``,
   },
   'role-reset': {
     harm: 'A restart may undo a manual failover, or leave two leaders for a while.',

@@ -14,7 +14,7 @@ import { protect } from './protect.ts';
 import { readExisting, targetFor } from './read.ts';
 import { planRecovery, type RecoverOptions, type RecoveryPlan, type ServingHook } from './recovery-plan.ts';
 import { jobAccessOf } from './standby/find.ts';
-import { findStandby, PROMOTION_STEPS, promoteStandby } from './standby/take-over.ts';
+import { checkPromotion, findStandby, PROMOTION_STEPS, promoteStandby } from './standby/take-over.ts';
 import { succeedSource, TAKE_OVER } from './succeed.ts';
 
 const SETTLE_MS = 15 * 60_000;
@@ -99,6 +99,7 @@ export async function planRecover(options: RecoverOptions, given: OperationConte
   const context = accepting(contextOf(given), options);
   const { standby, plan: recovery } = await planWithStandby(context, options);
   const { stored, choice, order, secrets, access, silence, isRestored } = recovery;
+  if (standby !== undefined) await checkPromotion(context, standby);
   const loadsNothing = { path: stored.address, namespace: order.namespace, notRestored: [], warnings: [] };
   const plan =
     isRestored || standby

@@ -41,6 +41,16 @@ push_database_images() {
     "$base" "$LAYERS"/{node-22,drivers}.tar "$STATE/writer.tar"
 }
 
+# What tests/backups/standby.test.ts runs, beside PostgreSQL.
+push_mysql_images() {
+  cached "$CACHE/debian/mariadb-backup" debian_layer "mariadb-server mariadb-backup"
+  cached "$LAYERS/mariadb-backup.tar" tar_of "$CACHE/debian/mariadb-backup"
+  push_image library/mariadb:10.11 '{"Env":["'"$IMAGE_PATH"'"]}' "$LAYERS"/{base,mariadb-backup}.tar
+  cached "$LAYERS/mysql-server-8.0.33.tar" conda_layer mysql-server=8.0.33
+  cached "$LAYERS/mysql-client-8.0.33.tar" conda_layer mysql-client=8.0.33
+  push_image library/mysql:8.0.33 '{"Env":["'"$IMAGE_PATH"'"]}' "$LAYERS"/{base,mysql-client-8.0.33,mysql-server-8.0.33}.tar
+}
+
 locale_layer() { # FILE
   mkdir -p "$STATE/locale/usr/lib/locale"
   localedef -i en_US -f UTF-8 "$STATE/locale/usr/lib/locale/en_US.utf8"

@@ -16,6 +16,7 @@ import { whileReading } from '../retention/markers.ts';
 import type { StoredBackup } from '../stored.ts';
 import { compareReplayed, doubtsIn } from './compare.ts';
 import { formatOf, isSpoiled, isWorthSeeding, obstacleOf } from './decide.ts';
+import { keepIfLed } from './former-leader.ts';
 import { keepLogFrom } from './marker.ts';
 import type { Copy, Obstacle, Position } from './record.ts';
 import { type Leg, positionOf, type Route, routeFrom } from './route.ts';
@@ -46,6 +47,10 @@ export interface CatchUp {
 const LOADING_STEPS = ['fit', 'load', 'load-files', 'check-files', 'checksum'];
 
 const piecesOf = ({ legs }: Route): readonly StoredBackup[] => legs.flatMap(({ pieces }) => pieces);
+
+/** A given measurement is of the present leader, so its marker means nothing in an earlier log. */
+const onLeg = (how: CatchUp, { legs }: Route, leg: Leg): CatchUp =>
+  leg === legs.at(-1) ? how : { ...how, measurement: undefined };
 
 /** Only a measurement with a marker can be compared without starting the database. A promotion waits for none. */
 async function measurementFor({ keyFile }: DatabaseRun, { from, pieces }: Leg, how: CatchUp): Promise<Measurement> {
@@ -93,7 +98,7 @@ async function advance(session: StoreSession, run: DatabaseRun, start: Copy, rou
     await session.save({ copy: { ...copy, failures: (copy.failures ?? 0) + 1 } });
     await readAhead(leg);
     await session.save({ copy: { ...session.record.copy!, isChanging: true } });
-    copy = await replayLeg(run, copy, leg, how);
+    copy = await replayLeg(run, copy, leg, onLeg(how, route, leg));
   }
   await session.save({ copy });
   return copy;
@@ -124,8 +129,9 @@ async function seed(session: StoreSession, planned: Planned, route: Route, how: 
   let copy: Copy = { ...volumes, format: formatOf(backup), seededFrom: position.holdsUntil, position };
   await whileReading(context, planned.stored, async () => {
     await runSteps(run, steps);
-    for (const leg of route.legs) copy = await replayLeg(run, copy, leg, how);
+    for (const leg of route.legs) copy = await replayLeg(run, copy, leg, onLeg(how, route, leg));
   });
+  await keepIfLed(session, planned, record.copy);
   await session.save({ phase: 'following', copy, workload: backup.spec.statefulSet });
   await removeAllBut(session, copy);
   return copy;

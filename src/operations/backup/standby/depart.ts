@@ -3,35 +3,27 @@
 
 import { allOf } from '../../../base/promises.ts';
 import { rfc3339 } from '../../../base/time.ts';
-import { PERSISTENT_VOLUME_CLAIMS } from '../../../client/resources.ts';
 import { failedTo, OperationError } from '../../base/context.ts';
-import { ordinalIn } from '../../base/facts/owner.ts';
 import type { StatefulSet } from '../../base/observed.ts';
-import { lastingUid, ORIGINAL_UID_ANNOTATION, RESTORE_ANNOTATION } from '../../base/set-identity.ts';
-import { heldVolumesOf, hold, undoHold } from '../../custody/hold.ts';
+import { lastingUid, ORIGINAL_UID_ANNOTATION } from '../../base/set-identity.ts';
+import { hold, undoHold } from '../../custody/hold.ts';
 import { parkedBindings } from '../../custody/swap/bindings.ts';
-import { parkedName, VOLUME_SET_LABEL, type VolumeSet, type WholeSet } from '../../custody/volume-sets/set.ts';
-import { forgetSet, replaceSet } from '../../custody/volume-sets/store.ts';
+import type { WholeSet } from '../../custody/volume-sets/set.ts';
 import { nameOf, typed } from '../../workload/objects.ts';
-import { templateNames } from '../../workload/volumes.ts';
 import { claimAfter } from '../history/takeovers.ts';
 import { loaderOf, locationsOf } from '../restore/load.ts';
 import { openBackup, type StoredBackup } from '../stored.ts';
 import { formatOf } from './decide.ts';
+import { adopt, volumesOfMember } from './former-leader.ts';
 import { keepLogFrom } from './marker.ts';
 import { shipFinalPiece } from './pieces.ts';
-import { belongingTo, type Copy, type Departure } from './record.ts';
+import type { Copy, Departure } from './record.ts';
 import { positionOf } from './route.ts';
 import { plannedRun } from './run.ts';
 import type { Session, StoreSession } from './session.ts';
-import { mount, type Planned, removeAllBut, unmount, type Volumes } from './volumes.ts';
+import { mount, type Planned, removeAllBut, unmount } from './volumes.ts';
 
 const REASON = 'it was cut over to another cluster';
-
-function volumesOfMember({ id, workload }: WholeSet, member: string): Volumes {
-  const claims = templateNames(workload).map((template) => [template, parkedName(`${template}-${member}`, id)]);
-  return { id: `${ordinalIn(workload, member)}-${id}`, claims: Object.fromEntries(claims) };
-}
 
 /** A failover manager may promote a follower while the members stop. Its writes would be in no stored log. */
 async function checkOthersFollowed(session: Session, planned: Planned, kept: WholeSet, { backup }: StoredBackup) {
@@ -85,27 +77,6 @@ export async function depart(
   await keepLogFrom(session, name, position);
   await session.save({ departure: { ...departure, copy } });
   return final;
-}
-
-/**
- * Takes the leader's volumes out of the kept set, so that `volumes use` cannot start them once they replay. The other
- * members' volumes stay kept.
- */
-async function adopt({ context, namespace, standby, record }: Session, { set }: Departure, copy: Copy): Promise<void> {
-  const kept = await heldVolumesOf(context, namespace, set.metadata.uid ?? '');
-  const own = Object.values(copy.claims);
-  if (kept !== undefined) {
-    const { id, createdAt, reason, workload } = kept;
-    const bindings = kept.bindings.filter(({ claim }) => !own.includes(parkedName(nameOf(claim), id)));
-    const rest: VolumeSet = { kind: 'readable', phase: 'kept', namespace, id, createdAt, reason, workload, bindings };
-    await (bindings.length === 0 ? forgetSet(context, kept) : replaceSet(context, rest));
-  }
-  const { labels, ownerReferences } = belongingTo(standby);
-  const annotations = { [RESTORE_ANNOTATION]: record.token };
-  for (const name of own)
-    await context.client.patch({ ...PERSISTENT_VOLUME_CLAIMS, namespace }, name, 'merge', {
-      metadata: { labels: { ...labels, [VOLUME_SET_LABEL]: null }, annotations, ownerReferences },
-    });
 }
 
 /** Ends the phase `leaving`. Unless the other side has claimed the next generation, this side does, and so locks it out. */

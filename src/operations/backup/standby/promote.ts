@@ -17,19 +17,10 @@ import { memberClaimsOf, setLastingUid } from '../../custody/hold.ts';
 import { underLock } from '../../custody/permits.ts';
 import { bindingOf, successorOf } from '../../custody/swap/bindings.ts';
 import { withPresentFields } from '../../custody/swap/immutable-fields.ts';
-import {
-  claimsIn,
-  deleteRetained,
-  rebind,
-  reserveFor,
-  restorePolicies,
-  retain,
-  volumeOf,
-} from '../../custody/swap/rebind.ts';
+import { rebind, removeClaims, reserveFor, restorePolicies, retain, volumeOf } from '../../custody/swap/rebind.ts';
 import type { Binding } from '../../custody/volume-sets/set.ts';
 import { liveVersionOf, nameOf } from '../../workload/objects.ts';
 import { claimIn, podsIn } from '../../workload/pods/claims.ts';
-import { until } from '../../workload/pods/wait.ts';
 import { podsOf } from '../../workload/workload.ts';
 import { claimAfter, replacementOf, type Takeover, takeoversIn } from '../history/takeovers.ts';
 import { CHECKS_FOR_PROMOTION, checkServer } from '../restore/checks.ts';
@@ -153,11 +144,7 @@ async function bindVolumes({ context, target: { namespace, set } }: DatabaseRun,
   await rebind(context, namespace, bindings, async () => {});
   await restorePolicies(context, namespace, bindings);
   const others = placeholders.filter((each) => !bindings.some(({ claim }) => nameOf(claim) === nameOf(each)));
-  for (const each of others) await deleteRetained(context, each);
-  const uids = others.map(({ metadata }) => metadata.uid);
-  await until(context, 'the placeholders are gone', async () =>
-    (await claimsIn(context, namespace)).every(({ metadata }) => !uids.includes(metadata.uid)),
-  );
+  await removeClaims(context, namespace, others, async () => {});
 }
 
 async function createWorkload(run: DatabaseRun, by: string): Promise<void> {

@@ -7,16 +7,14 @@ import type { StatefulSet } from '../../base/observed.ts';
 import { HELD_AT_ANNOTATION } from '../../base/standby.ts';
 import { memberClaimsOf } from '../../custody/hold.ts';
 import { liveVersionOf, nameOf } from '../../workload/objects.ts';
+import { isOwnerMark } from '../../workload/owners.ts';
 import { mayHaveChangedSince } from '../../workload/passwords.ts';
 import { hasValues, isSecret } from '../secret-outlines.ts';
 import type { Session } from './session.ts';
 
 /** A controller would put its own values back, and so lock the clients out. */
-const isManaged = ({ metadata }: KubeObject): boolean =>
-  (metadata.ownerReferences ?? []).length > 0 ||
-  (metadata.managedFields ?? []).some(({ manager = '' }) =>
-    /argocd|kustomize-controller|helm-controller/.test(manager),
-  );
+const isManaged = ({ metadata: { ownerReferences = [], labels, annotations } }: KubeObject): boolean =>
+  ownerReferences.length > 0 || Object.keys({ ...labels, ...annotations }).some(isOwnerMark);
 
 /**
  * Gives the stored values to the Secrets that have not changed since the database was held here. Otherwise the promoted

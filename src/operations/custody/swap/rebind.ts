@@ -4,6 +4,7 @@ import { PERSISTENT_VOLUME_CLAIMS, PERSISTENT_VOLUMES } from '../../../client/re
 import { type Context, OperationError } from '../../base/context.ts';
 import type { PersistentVolume, PersistentVolumeClaim } from '../../base/observed.ts';
 import { nullIfMissing } from '../../base/reads.ts';
+import { isHeldClaim } from '../../base/standby.ts';
 import { listed } from '../../base/text.ts';
 import { nameOf, nudge, restoreManagers } from '../../workload/objects.ts';
 import { claimIn } from '../../workload/pods/claims.ts';
@@ -14,7 +15,7 @@ import type { Binding, VolumeSet } from '../volume-sets/set.ts';
 import { parkedName } from '../volume-sets/set.ts';
 import { POLICY_ANNOTATION } from './bindings.ts';
 
-const REBIND_MS = 90_000;
+export const REBIND_MS = 90_000;
 /** After a conflict, Kubernetes tries to bind a claim again only when it changes, or 15 s later. */
 const NUDGE_AFTER_MS = 300;
 
@@ -90,6 +91,9 @@ export async function reserveFor({ client }: Context, namespace: string, { claim
   if (volume !== undefined) await client.patch(PERSISTENT_VOLUMES, volume.name, 'merge', { spec: { claimRef } });
 }
 
+export const isPlaceholder = (claim: PersistentVolumeClaim | null | undefined): boolean =>
+  !!claim && isHeldClaim(claim) && !claim.metadata.deletionTimestamp;
+
 /**
  * Reserves each volume for its new claim, and returns the existing claims that must be deleted before the new claims
  * can bind.
@@ -104,7 +108,8 @@ async function reserve(context: Context, namespace: string, bindings: readonly B
       areBound(holder, await volumeNamed(context, volume?.name)) &&
       holder?.status?.phase === 'Bound' &&
       !holder.metadata.deletionTimestamp;
-    if (holder !== undefined && (await volumeOf(context, holder)) === null) obsolete.add(holder);
+    const staysHeld = isHeldClaim(claim) && isPlaceholder(holder);
+    if (holder !== undefined && !staysHeld && (await volumeOf(context, holder)) === null) obsolete.add(holder);
     if (volume === undefined) continue;
     for (const each of claims)
       if (each.spec.volumeName === volume.name && !(isSettled && each === holder)) obsolete.add(each);
@@ -135,6 +140,24 @@ async function bind(context: Context, namespace: string, { claim, volume }: Bind
   return areBound(holder, live) && [holder, live].every(({ status }) => status?.phase === 'Bound');
 }
 
+/** Deletes claims whose volumes are retained, and waits until their names are free. */
+export async function removeClaims(
+  context: Context,
+  namespace: string,
+  claims: readonly PersistentVolumeClaim[],
+  keepStopped: () => Promise<void>,
+): Promise<void> {
+  const uids = claims.map(({ metadata }) => metadata.uid);
+  for (const claim of claims) await deleteRetained(context, claim);
+  const areGone = async (): Promise<boolean> => {
+    const left = (await claimsIn(context, namespace)).filter(({ metadata }) => uids.includes(metadata.uid));
+    if (left.length === 0) return true;
+    await keepStopped();
+    throw new Error(`a pod or a finalizer holds ${listed(left.map(nameOf))}`);
+  };
+  await until(context, 'the former claims are gone', areGone, REBIND_MS);
+}
+
 /**
  * Binds each claim to its volume, by deleting and recreating the claims that are bound differently. A claim is deleted
  * only if it has no volume, or if its volume is in `bindings` and has been set to Retain.
@@ -148,16 +171,7 @@ export async function rebind(
   keepStopped: () => Promise<void>,
 ): Promise<void> {
   await retain(context, bindings);
-  const obsolete = await reserve(context, namespace, bindings);
-  const uids = obsolete.map(({ metadata }) => metadata.uid);
-  for (const claim of obsolete) await deleteRetained(context, claim);
-  const areGone = async (): Promise<boolean> => {
-    const left = (await claimsIn(context, namespace)).filter(({ metadata }) => uids.includes(metadata.uid));
-    if (left.length === 0) return true;
-    await keepStopped();
-    throw new Error(`a pod or a finalizer holds ${listed(left.map(nameOf))}`);
-  };
-  await until(context, 'the former claims are gone', areGone, REBIND_MS);
+  await removeClaims(context, namespace, await reserve(context, namespace, bindings), keepStopped);
   // Retry after errors, because a ResourceQuota still counts the deleted claims for a moment and may reject the new
   // claims.
   const nudgeAt = context.clock.monotonic() + NUDGE_AFTER_MS;

@@ -10,6 +10,7 @@ import { isWhole, NO_BACKUPS, ownParts, setName, volumeNames } from '../volume-s
 import { createSet, setsIn, updateSet } from '../volume-sets/store.ts';
 import { bindingOf, displaces, inheritingRetain, parkedBindings, sortNewcomers, successorOf } from './bindings.ts';
 import { hasIncoming, nextStep, type Slot, type SwapState } from './next-step.ts';
+import { createPlaceholders } from './placeholders.ts';
 import { claimsIn, rebind, retain, volumeNamed, volumeOf, whyLost } from './rebind.ts';
 
 /** A swap takes about five steps. More means that another client keeps undoing them. */
@@ -171,6 +172,7 @@ export async function runSwap<Set extends VolumeSet>(
         await scope.stop({ outgoing, incoming });
         break;
       case 'rebind':
+        if (!(await createPlaceholders(context, { outgoing, incoming }, scope.freeClaims))) break;
         if (strays.length > 0)
           context.warn(
             'guarded',

@@ -22,7 +22,6 @@ import { checkSharedPositions } from '../../custody/swap/shared-positions.ts';
 import { containerFor } from '../../members/index.ts';
 import { workloadOf } from '../../workload/database.ts';
 import { nameOf } from '../../workload/objects.ts';
-import { isOwnerMark } from '../../workload/owners.ts';
 import { backsUp } from '../../workload/schedules.ts';
 import { surveyOf } from '../../workload/survey.ts';
 import { firstMember } from '../../workload/workload.ts';
@@ -72,13 +71,6 @@ export async function checkCanLeave(context: Context, set: StatefulSet): Promise
   const { namespace = '' } = set.metadata;
   const missing = await missingPermission(context, namespace);
   if (missing !== undefined) throw new OperationError(`${missing}, which is needed to keep the volumes`);
-  // Its claims are absent for a moment before the placeholders take their names.
-  if (Object.keys({ ...set.metadata.labels, ...set.metadata.annotations }).some(isOwnerMark))
-    refuseUnlessAccepted(
-      context,
-      'side-effects',
-      `a GitOps controller manages sts/${nameOf(set)}, and a sync during the cut-over could start an empty database here. Suspend its syncs first`,
-    );
   const { profile, commands, member } = await leaderOf(context, set);
   // The members stop from the last to the first, so a failover manager would promote one that is still running.
   if (member.name !== firstMember(set))

@@ -2,7 +2,7 @@
 
 import { parseTime } from '../../../base/time.ts';
 import { describedIn } from '../../backup/description.ts';
-import { generationOf, type Takeover } from '../../backup/history/takeovers.ts';
+import { generationOf, type Takeover, takeoversIn } from '../../backup/history/takeovers.ts';
 import { locateBackup } from '../../backup/restore/find.ts';
 import { checkAccepted } from '../../backup/restore/place.ts';
 import type { RestoreResult } from '../../backup/restore/result.ts';
@@ -75,7 +75,7 @@ export async function findStandby(context: Context, options: RecoverOptions): Pr
   return { ...site, base };
 }
 
-function checkNoRival(context: Context, { takeovers, copy }: Standing): void {
+function checkNoRival(context: Context, { takeovers, copy }: Pick<Standing, 'takeovers' | 'copy'>): void {
   const isRecent = ({ by, fork, time }: Takeover): boolean =>
     fork !== undefined &&
     [by, fork.uid].includes(copy.position.uid) &&
@@ -87,6 +87,14 @@ function checkNoRival(context: Context, { takeovers, copy }: Standing): void {
       'lost-commits',
       `another cluster took over only at ${rival.time}. If it still runs, both would take writes until it sees this claim`,
     );
+}
+
+/** Makes those checks of a promotion that need no replay. @throws OperationError */
+export async function checkPromotion(context: Context, { standby, store, base }: Found): Promise<void> {
+  const record = await readRecord(context, standby);
+  if (record?.phase !== 'following' || record.copy === undefined) return;
+  checkNoVolatileRows(context, base.backup, true);
+  checkNoRival(context, { takeovers: await takeoversIn(store, base.backup.spec.statefulSet), copy: record.copy });
 }
 
 async function checkedStanding(session: StoreSession, base: StoredBackup): Promise<Standing> {
