@@ -7,8 +7,10 @@ const { pathToFileURL } = require('node:url');
 const { Script } = require('node:vm');
 
 const file = resolve(__dirname, '..', 'dist', 'cli.cjs');
-/** Of use to the Node.js that made it, and to no other. */
-const cache = join(dirname(file), `cli-${process.version}-${process.arch}.cache`);
+
+/** A cluster and the other commands run different code, so each has a cache. Only the Node.js that made it can use it. */
+const cacheFor = (command) =>
+  join(dirname(file), `cli-${command === 'up' ? 'up' : 'operations'}-${process.version}-${process.arch}.cache`);
 
 function run(cachedData) {
   // It is plain ASCII: quicker to read so.
@@ -18,4 +20,9 @@ function run(cachedData) {
   return script;
 }
 
-module.exports = { cache, run, runCached: () => existsSync(cache) && run(readFileSync(cache)) !== null };
+function runCached() {
+  const cache = cacheFor(process.argv[2]);
+  return existsSync(cache) && run(readFileSync(cache)) !== null;
+}
+
+module.exports = { cacheFor, run, runCached };

@@ -81,12 +81,13 @@ await build({
 });
 for (const name of readdirSync(SHIM_SOURCES))
   if (name.startsWith('shim-')) cpSync(join(SHIM_SOURCES, name), join('dist', 'native', name));
-// Without it a start takes longer, and works.
-spawnSync(process.execPath, [join('tools', 'compile-ahead.mjs')], {
-  stdio: ['ignore', 'ignore', 'inherit'],
-  timeout: 60_000,
-  killSignal: 'SIGKILL',
-});
+// Without these a start takes longer, and works.
+for (const tool of ['compile-ahead.mjs', 'compile-operations-ahead.mjs'])
+  spawnSync(process.execPath, [join('tools', tool)], {
+    stdio: ['ignore', 'ignore', 'inherit'],
+    timeout: 60_000,
+    killSignal: 'SIGKILL',
+  });
 if (process.argv.includes('--types')) {
   const tsc = spawnSync(join('node_modules', '.bin', 'tsc'), ['--emitDeclarationOnly'], { stdio: 'inherit' });
   process.exit(tsc.status ?? 1);

@@ -4,7 +4,7 @@ import { get } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import v8 from 'node:v8';
-import { cache, run } from '../bin/compiled.cjs';
+import { cacheFor, run } from '../bin/compiled.cjs';
 
 // The cache is for a process with the flags that this one began with.
 v8.setFlagsFromString = () => {};
@@ -37,7 +37,7 @@ const script = run(undefined);
 function keep() {
   get(`${server}/readyz`, { rejectUnauthorized: false }, (answer) => {
     answer.resume().on('end', () => {
-      writeFileSync(cache, script.createCachedData());
+      writeFileSync(cacheFor('up'), script.createCachedData());
       rmSync(directory, { recursive: true, force: true, maxRetries: 5 });
       // Nothing of this cluster is wanted any more: no orderly end.
       process.kill(process.pid, 'SIGKILL');

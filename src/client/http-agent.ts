@@ -54,7 +54,7 @@ export function createAgent(settings: AgentSettings): Agent {
   const tls = { ...trust, ...(ca === undefined ? {} : { ca }), ...expectedName(servername) };
   const agent = secure ? new SecureAgent({ ...pool, ...tls }) : new PlainAgent(pool);
   const hooks = agent as unknown as AgentHooks;
-  if (secure && settings.upgrades === true) reuseSecureContext(hooks, tls);
+  if (secure) reuseSecureContext(hooks, tls);
   const connect = hooks.createConnection.bind(agent);
   if (proxyUrl === undefined) {
     hooks.createConnection = (options) => connect(options)?.setKeepAlive(true, KEEP_ALIVE_AFTER_MS);
@@ -93,8 +93,8 @@ export function createAgent(settings: AgentSettings): Agent {
 }
 
 /**
- * Reuses one TLS context for all connections. Each upgrade needs a new connection, and Node.js would otherwise parse
- * the certificates every time.
+ * Reuses one TLS context for all connections. Node.js would otherwise parse the certificates for each of them, which
+ * can take a third of a second.
  */
 function reuseSecureContext(hooks: AgentHooks, tls: ConnectionOptions): void {
   const connect = hooks.createConnection.bind(hooks);

@@ -5,11 +5,11 @@ import { expect, it } from 'vitest';
 const READ = `
 const { readFileSync } = require('node:fs');
 const { Script } = require('node:vm');
-const cachedData = readFileSync(require('./bin/compiled.cjs').cache);
+const cachedData = readFileSync(require('./bin/compiled.cjs').cacheFor(process.argv[1]));
 process.stdout.write(String(new Script(readFileSync('dist/cli.cjs', 'latin1'), { cachedData }).cachedDataRejected));
 `;
 
-it('has code compiled ahead that a new process takes', () => {
+it.each(['up', 'restore'])('has code compiled ahead that a new process of %s takes', (command) => {
   const options = { cwd: join(import.meta.dirname, '../..'), encoding: 'utf8' } as const;
-  expect(execFileSync(process.execPath, ['-e', READ], options)).toBe('false');
+  expect(execFileSync(process.execPath, ['-e', READ, command], options)).toBe('false');
 });

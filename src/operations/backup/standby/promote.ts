@@ -39,7 +39,7 @@ import type { Copy, Promotion } from './record.ts';
 import { lastPieceAt, plannedRun } from './run.ts';
 import { renewSecrets } from './secrets.ts';
 import type { StoreSession } from './session.ts';
-import { memberClaimName, mount, type Planned, removeAllBut, unmount } from './volumes.ts';
+import { beginUnmount, memberClaimName, mount, type Planned, removeAllBut } from './volumes.ts';
 
 /** Another cluster has claimed the generation first. */
 export class ClaimLost extends OperationError {}
@@ -74,7 +74,7 @@ async function seal(session: StoreSession, base: StoredBackup, { copy, planned }
     run,
     stepsOf(run).loading.filter(({ name }) => ['recover', 'password'].includes(name)),
   );
-  const [bindings] = await Promise.all([bindingsFor(session, current, copy), unmount(run)]);
+  const [bindings] = await Promise.all([bindingsFor(session, current, copy), beginUnmount(run)]);
   const { recovered = { time: copy.position.holdsUntil } } = journal.state;
   await session.save({ promotion: { by, recovered, bindings } });
 }

@@ -142,6 +142,14 @@ export async function mount(session: Session, planned: Planned, volumes: Volumes
 export const unmount = (run: DatabaseRun): Promise<void> =>
   removeHelper(run, run.target.namespace, loaderPodName(run.target));
 
+/** Does not wait for the pod to end. Its claims cannot be deleted before that, and no server runs in it. */
+export const beginUnmount = ({ context, journal, target }: DatabaseRun): Promise<boolean> =>
+  deleteIfMarked(
+    context,
+    { target: { ...PODS, namespace: target.namespace }, name: loaderPodName(target) },
+    journal.state.token,
+  );
+
 /** Deletes the pods and objects of the standby, except for those of `kept`. No client has written to such a claim. */
 export async function removeAllBut(
   session: Session,
