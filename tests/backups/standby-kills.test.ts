@@ -1,8 +1,9 @@
-// A cut-over that is killed at each of its steps, under a GitOps controller on both sides.
+// A cut-over that is killed at each of its steps, under a GitOps controller on both sides, and two people who promote at once.
 import { afterAll, beforeAll, describe, expect } from 'vitest';
 import { canRun } from '../rig/backups/site.ts';
-import { ENGINES, Pair, SIDES, type SideName, startSides } from '../rig/backups/two-clusters.ts';
+import { ENGINES, Pair, SIDES, type SideName, sideOf, startSides } from '../rig/backups/two-clusters.ts';
 import { EmulatedCloud, hasEmulator } from '../rig/clouds/cloud.ts';
+import { startPerdure } from '../rig/cluster.ts';
 import { steps } from '../rig/steps.ts';
 
 const name = process.env.PERDURE_DATABASES ?? 'postgresql';
@@ -84,4 +85,41 @@ describe.skipIf(!canRun || !hasEmulator('s3'))(`a cut-over of ${name}`, () => {
       });
       leader = to;
     });
+});
+
+describe.skipIf(!canRun || !hasEmulator('s3'))('two promotions at once', () => {
+  const cloud = new EmulatedCloud('s3');
+  const rivals = ['dr', 'third'] as const;
+  let clusters: Awaited<ReturnType<typeof startSides>>;
+  let third: Awaited<ReturnType<typeof startPerdure>>;
+  let pair: Pair;
+  const step = steps(() => pair.describe());
+
+  beforeAll(async () => {
+    clusters = await startSides();
+    third = await startPerdure({ images: clusters.images });
+    await cloud.start();
+    pair = new Pair('race', ENGINES.postgresql, cloud, { ...clusters.sides, third: await sideOf(third) });
+    await pair.install();
+    await pair.protect();
+    await Promise.all(rivals.map((side) => pair.addStandby(side)));
+  }, 900_000);
+  afterAll(async () => {
+    await pair?.remove();
+    await Promise.all([clusters?.remove(), third?.remove()]);
+    cloud.stop();
+  });
+
+  step('start one database, which the other standby then follows', async () => {
+    await pair.kube('prod').ok(['delete', 'namespace', 'race']);
+    pair.startWriting();
+    const recover = ['restore', `${pair.store}/db`, '--key-file', pair.keyFile, '--protect', '--source-is-gone'];
+    const outcomes = await Promise.all(rivals.map((side) => pair.spawn(side, recover).done));
+    const outputs = outcomes.map(({ output }) => output).join('\n');
+    process.stdout.write(outputs);
+    expect(outcomes.map(({ code }) => code).sort(), outputs).toEqual([0, 1]);
+    const winner = rivals[outcomes.findIndex(({ code }) => code === 0)];
+    await pair.untilCaughtUp(rivals.find((side) => side !== winner));
+    expect({ sides: pair.since(0).sides, lost: await pair.lostIn(winner) }).toEqual({ sides: [winner], lost: [] });
+  });
 });

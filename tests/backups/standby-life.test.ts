@@ -29,8 +29,12 @@ describe.skipIf(!canRun || !hasEmulator('s3') || !IMAGES.every(canBuild))('a sta
     const [before] = await pair.volumes('dr');
     await pair.kube('dr').ok(['delete', 'events', '--field-selector=involvedObject.kind=Standby']);
     await event();
+    await until('it has seen the change', async () => (await reasons()).includes('SourceChanged'), 400_000);
+    await until('it is called current', async () => (await pair.current('dr')).status === 'True', 480_000);
+    const { data } = await pair.kube('dr').json(['get', 'configmap', 'perdure-standby-db']);
+    const [claim] = Object.values<string>(JSON.parse(data.record).copy.claims);
+    expect((await pair.kube('dr').json(['get', 'pvc', claim])).spec.volumeName).not.toBe(before);
     await pair.untilCaughtUp('dr');
-    expect(await reasons()).toContain('SourceChanged');
     await until('the old volume is gone', async () => !(await pair.volumes('dr')).includes(before));
     expect(await pair.volumes('dr')).toHaveLength(1);
   }

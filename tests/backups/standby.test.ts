@@ -14,6 +14,14 @@ const CASES = [
   ['mysql', 'gcs'],
 ].filter(([name]) => process.env.PERDURE_DATABASES?.split(',').includes(name) ?? true);
 
+/** Admits all clients, and has a rule that tells its versions apart. */
+const policyFor = (version: number) => ({
+  apiVersion: 'networking.k8s.io/v1',
+  kind: 'NetworkPolicy',
+  metadata: { name: 'db' },
+  spec: { podSelector: { matchLabels: { app: 'db' } }, ingress: [{}, { ports: [{ port: 9000 + version }] }] },
+});
+
 const say = (text: string) => process.stdout.write(`${text}\n`);
 
 describe.skipIf(!canRun)('a standby in another cluster', () => {
@@ -57,14 +65,39 @@ describe.skipIf(!canRun)('a standby in another cluster', () => {
         expect(await volumes()).toEqual(before);
       });
 
-      async function refusesUnlogged([logged, notLogged]: string[]): Promise<void> {
+      async function refusesUnlogged([logged, notLogged]: string[], said: RegExp): Promise<void> {
         await pair.sql('prod', `${logged} SET sql_log_bin = 0; ${notLogged}`);
         const began = Date.now();
-        await expect(pair.run('prod', ...pair.switchover('dr'))).rejects.toThrow('it differs from its source');
+        await expect(pair.run('prod', ...pair.switchover('dr'))).rejects.toThrow(said);
         expect(pair.since(began).sides).toEqual(['prod']);
         await pair.backUp('prod');
         await pair.untilCaughtUp('dr');
       }
+
+      const dryRun = () => pair.run('prod', ...pair.switchover('dr'), '--dry-run');
+
+      step('is refused with other files on its volume', async () => {
+        const inPod = (...command: string[]) => pair.kube('prod').ok(['exec', 'db-0', '--', ...command]);
+        await inPod('sh', '-c', 'echo invoice >/data/upload.pdf');
+        await expect(dryRun()).rejects.toThrow(/upload\.pdf would stay.*--accept unmounted-files/s);
+        await inPod('rm', '/data/upload.pdf');
+      });
+
+      if (name === 'postgresql')
+        step(
+          'is refused with unlogged rows in a closed database, or settings that it could not start with',
+          async () => {
+            await pair.sql(
+              'prod',
+              `create database closed;\n\\c closed\ncreate unlogged table u as select 1;
+            \\c postgres\nalter database closed allow_connections false;`,
+            );
+            await expect(dryRun()).rejects.toThrow(/database closed.*--accept volatile-data/s);
+            await pair.sql('prod', 'drop database closed; alter system set ssl = on; select pg_reload_conf();');
+            await expect(dryRun()).rejects.toThrow(/would not start again.*--accept side-effects/s);
+            await pair.sql('prod', 'alter system reset ssl; select pg_reload_conf();');
+          },
+        );
 
       if (unlogged) {
         step('is refused with a table that cannot be compared', async () => {
@@ -72,8 +105,8 @@ describe.skipIf(!canRun)('a standby in another cluster', () => {
           await expect(pair.run('prod', ...pair.switchover('dr'))).rejects.toThrow(/shop.*plain.*--accept other-data/s);
           await pair.sql('prod', 'DROP TABLE shop.plain;');
         });
-        step('is refused without an unlogged change to an account, until the next backup', () =>
-          refusesUnlogged(unlogged.account),
+        step('is refused without unlogged changes to accounts and definitions, until the next backup', () =>
+          refusesUnlogged(unlogged.catalog, /leaver.*routine shop.two.*indexes of table shop.notes/s),
         );
       }
 
@@ -82,6 +115,7 @@ describe.skipIf(!canRun)('a standby in another cluster', () => {
           const from = to === 'dr' ? 'prod' : 'dr';
           const [before, began, hooked] = [await volumes(), Date.now(), join(pair.home, `hook-${index}-`)];
           if (settings) await pair.sql(from, settings.change(from));
+          await pair.kube(from).apply(policyFor(index));
           await pair.run(from, ...pair.switchover(to), '--on-serving', `touch ${hooked}$PERDURE_CONTEXT`);
           await pair.untilWritten(to);
           const { sides, pause } = pair.since(began);
@@ -89,6 +123,7 @@ describe.skipIf(!canRun)('a standby in another cluster', () => {
           expect({ sides, lost: await pair.lostIn(to) }).toEqual({ sides: [from, to], lost: [] });
           expect(await volumes()).toEqual(before);
           expect(existsSync(hooked + to)).toBe(true);
+          expect((await pair.kube(to).json(['get', 'networkpolicy', 'db'])).spec).toMatchObject(policyFor(index).spec);
           if (settings) expect(await pair.sql(to, settings.read)).toBe(settings.expected(from));
         });
 
@@ -101,9 +136,9 @@ describe.skipIf(!canRun)('a standby in another cluster', () => {
       if (unlogged)
         step('is refused without an unlogged row, and keeps the volume on which it has led', async () => {
           const [led] = await pair.volumes('dr');
-          await refusesUnlogged(unlogged.row);
+          await refusesUnlogged(unlogged.row, /it differs from its source/);
           expect(await pair.volumes('dr')).toEqual(expect.arrayContaining([led]));
-          expect(await pair.run('dr', 'volumes', 'kept', '-n', name)).toContain('writes that were not logged');
+          expect(await pair.run('dr', 'volumes', 'kept', '-n', name)).toContain('writes that no log has');
         });
 
       let lost: Awaited<ReturnType<Pair['lostIn']>>;

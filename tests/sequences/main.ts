@@ -6,6 +6,7 @@ import { FAILOVER_COMMANDS, generateFailover } from './failover/generate.ts';
 import { runFailover } from './failover/run.ts';
 import { asJobs, COMMANDS as CHANGES, FAULTY_JOBS, generate, INTERRUPTED, KILLED_UPGRADES } from './generate.ts';
 import { generateHistory, HISTORY_COMMANDS } from './history/generate.ts';
+import { KILLED_CUT_OVERS } from './history/standby/generate.ts';
 import { generateMigration, KILLED_MIGRATIONS, MIGRATION_COMMANDS } from './migration/generate.ts';
 import { runMigration } from './migration/run.ts';
 import { withDeaths } from './operator.ts';
@@ -86,7 +87,7 @@ function chosen() {
       (each) => fitsRunner(each) && bug.needs.test(JSON.stringify(each)),
     );
   }
-  const kills = KILLED_MIGRATIONS.filter((_, at) => (at + 1) % Number(options.stride) === 0);
+  const kills = [...KILLED_MIGRATIONS, ...KILLED_CUT_OVERS].filter((_, at) => (at + 1) % Number(options.stride) === 0);
   const written = [...REGRESSIONS, ...INTERRUPTED, ...KILLED_UPGRADES, ...kills, ...jobsWith(SAMPLE_OF_JOBS)].filter(
     isOfMode,
   );

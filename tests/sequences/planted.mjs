@@ -356,6 +356,11 @@ export const PLANTED = {
     'standbysOf(facts).filter(({ expiresAt }) => expiresAt > agreedTime(facts))',
     'standbysOf(facts)',
   ]),
+  'free-name': bug(
+    'a held database gets an empty volume from a sync, because its volume leaves before its placeholder exists',
+    after('hasLog', '"cut-over"', '"kind":"sync"'),
+    ['custody/swap/placeholders.ts', 'if (wanted.length === 0) return true;', 'return true;'],
+  ),
 };
 
 /** Returns the text of a file with the bug in it, or undefined if the bug is elsewhere. */

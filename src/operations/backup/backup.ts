@@ -210,7 +210,7 @@ export async function newestOwn(
 
 async function takeOverWith({ clock }: Context, store: BackupStore, saved: Backup): Promise<void> {
   const histories = await readHistories(store, await namesakesOf(store, saved));
-  await takeOver(store, saved.spec, histories.relativesOf([saved]).flat(), clock.now());
+  await takeOver(store, saved.spec, histories.predecessorsOf(saved), clock.now());
 }
 
 /** Names a backup, saves it, records it in the cluster, and applies retention. */

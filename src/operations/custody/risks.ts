@@ -17,7 +17,7 @@ export const RISKS = {
   },
   'side-effects': {
     harm: 'A restarted member may not come back, may get another image or other settings, or may apply changes that it was holding back.',
-    commands: `${RESTARTS}, \`restore --overwrite\``,
+    commands: `${RESTARTS}, \`restore --overwrite\`, \`switchover --to-context\``,
   },
   'role-reset': {
     harm: 'A restart may undo a manual failover, or leave two leaders for a while.',
@@ -25,7 +25,7 @@ export const RISKS = {
   },
   'unmounted-files': {
     harm: 'Some files on claims are no longer mounted where they were.',
-    commands: '`recreate`',
+    commands: '`recreate`, `switchover --to-context`',
   },
   'dropped-files': {
     harm: 'A restart deletes files that are not on a claim, such as those in an emptyDir.',

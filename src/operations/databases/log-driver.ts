@@ -104,8 +104,13 @@ export interface SettingsFiles {
 export interface Audit {
   /** Like `LogDriver.measure`, but it may take a brief lock. Undefined if the database changed too much meanwhile. */
   measure(source: LogSource): Promise<Measurement | undefined>;
-  /** They print the rows of a profile's `logins.read`, for the running server and for the files after a replay. */
-  readonly logins: Readonly<Record<'running' | 'replayed', Command>>;
+  /**
+   * They print the rows of a profile's `logins.read` and the definitions of all objects, for the running server and for
+   * the files after a replay.
+   */
+  readonly catalog: Readonly<Record<'running' | 'replayed', Command>>;
+  /** By the kind and name of each object. */
+  definitionsIn(catalog: string): ReadonlyMap<string, string>;
 }
 
 export interface LogDriver {

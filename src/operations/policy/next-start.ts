@@ -72,7 +72,7 @@ export async function byNextStart(
 }
 
 /** The text of a pod template, and of the ConfigMaps and Secrets that it uses, as far as the user may read them. */
-async function declaredBy(database: DatabaseClient, set: StatefulSet): Promise<string> {
+export async function declaredBy(database: Pick<DatabaseClient, 'client'>, set: StatefulSet): Promise<string> {
   const sources = await readSources(database, set.metadata.namespace ?? '', [set]).catch(unlessForbidden);
   const files = [...(sources?.values() ?? [])].flatMap((entries) => Object.values(entries));
   return [JSON.stringify(set.spec.template.spec).replaceAll('\\n', ' '), ...files].join('\n');

@@ -47,7 +47,7 @@ export interface RecoveryPlan extends Pick<RecoverySource, 'stored' | 'choice' |
 }
 
 /** The schedules that the last log piece records, which include the edits since the backup. */
-async function schedulesInLog(
+export async function schedulesInLog(
   { store, backup }: StoredBackup,
   keyFile: string | undefined,
 ): Promise<readonly SavedSchedule[] | undefined> {

@@ -1,6 +1,7 @@
 // Helpers for recording API objects and recreating them later with the same labels, annotations and field managers.
 
 import type { StatefulSet } from '../../api/generated/types/apps.ts';
+import { parseTime } from '../../base/time.ts';
 import type { Target } from '../../client/client.ts';
 import { targetOf } from '../../client/target-of.ts';
 import type { KubeObject } from '../../schema/object.ts';
@@ -79,3 +80,7 @@ export async function putObject(
 }
 
 export const typed = (workload: KubeObject): StatefulSet => workload as unknown as StatefulSet;
+
+/** Whether an object was written after this time, or does not record when it was. */
+export const mayBeWrittenAfter = ({ metadata: { managedFields = [] } }: KubeObject, since: string): boolean =>
+  managedFields.length === 0 || managedFields.some(({ time }) => !(parseTime(time) <= parseTime(since)));

@@ -1,7 +1,6 @@
 // Most databases store their passwords with their data, so restoring older data also restores the old passwords. A
 // Secret that has changed in the meantime then no longer matches.
 
-import { parseTime } from '../../base/time.ts';
 import { SECRETS } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { ENGINES } from '../accounts/engines.ts';
@@ -16,7 +15,7 @@ import type { AccountDriver } from '../databases/account-driver.ts';
 import type { Peer, Session } from '../databases/driver.ts';
 import { clusterAccess } from './cluster-access.ts';
 import type { Workload } from './database.ts';
-import { nameOf } from './objects.ts';
+import { mayBeWrittenAfter, nameOf } from './objects.ts';
 
 interface StoredAccount extends Account {
   readonly password: string;
@@ -98,7 +97,5 @@ export async function mayHaveChangedSince(
   since: string,
 ): Promise<boolean> {
   const secret = await client.get<KubeObject>({ ...SECRETS, namespace }, name).catch(nullIfMissing);
-  if (secret === null || secret.type === 'kubernetes.io/tls') return false;
-  const { managedFields = [] } = secret.metadata;
-  return managedFields.length === 0 || managedFields.some(({ time }) => !(parseTime(time) <= parseTime(since)));
+  return secret !== null && secret.type !== 'kubernetes.io/tls' && mayBeWrittenAfter(secret, since);
 }

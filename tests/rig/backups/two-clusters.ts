@@ -75,13 +75,21 @@ function mysqlFamily(flavor: 'mariadb' | 'mysql', image: string, args: readonly 
 const mysqlClient = (variable: string) =>
   `MYSQL_PWD=$${variable} mysql --no-defaults -uroot -h 127.0.0.1 -N --unbuffered`;
 const OF_MYSQL = {
-  create: 'CREATE DATABASE shop; CREATE TABLE shop.writes (n BIGINT PRIMARY KEY);',
+  create: `CREATE DATABASE shop; USE shop; CREATE TABLE writes (n BIGINT PRIMARY KEY);
+    CREATE TABLE notes (n SERIAL, text VARCHAR(40) DEFAULT 'é', KEY (text(9)), CHECK (text > '')) CHARSET latin1;
+    CREATE VIEW odd AS SELECT n, CONCAT('#', n) FROM writes WHERE n % 2 = 1;
+    CREATE TRIGGER shout BEFORE INSERT ON notes FOR EACH ROW SET NEW.text = UPPER(NEW.text);
+    CREATE PROCEDURE one() SELECT 1;
+    CREATE EVENT daily ON SCHEDULE EVERY 1 DAY DISABLE DO DO 1;`,
   insert: (n: number) => `INSERT INTO shop.writes VALUES (${n}); SELECT ${n};`,
   readAll: 'SELECT n FROM shop.writes;',
   /** Each is a statement that is logged, and one that is not. */
   unlogged: {
     row: ['CREATE TABLE shop.t (n INT PRIMARY KEY); INSERT INTO shop.t VALUES (1);', 'UPDATE shop.t SET n = 2;'],
-    account: ["CREATE USER leaver@'%' IDENTIFIED BY 'l';", "DROP USER leaver@'%';"],
+    catalog: [
+      "CREATE USER leaver@'%' IDENTIFIED BY 'l';",
+      "DROP USER leaver@'%'; CREATE PROCEDURE shop.two() SELECT 2; ALTER TABLE shop.notes ADD UNIQUE (text);",
+    ],
   },
 };
 
@@ -126,7 +134,7 @@ select pg_reload_conf();`,
 
 export type Engine = (typeof ENGINES)[keyof typeof ENGINES];
 export const SIDES = ['prod', 'dr'] as const;
-export type SideName = (typeof SIDES)[number];
+export type SideName = (typeof SIDES)[number] | 'third';
 
 export interface Side {
   readonly kubeconfig: string;
@@ -154,16 +162,20 @@ export class Pair {
     readonly namespace: string,
     readonly engine: Engine,
     readonly cloud: EmulatedCloud,
-    readonly sides: Record<SideName, Side>,
+    readonly sides: Partial<Record<SideName, Side>>,
   ) {
     this.store = cloud.address(`backups/${namespace}`);
-    const entries = SIDES.map((name) => {
+    const entries = this.#names.map((name) => {
       const { clusters, users } = parse(readFileSync(sides[name].kubeconfig, 'utf8'));
       return { name, cluster: clusters[0].cluster, user: users[0].user, context: { cluster: name, user: name } };
     });
     const each = (field: string) => entries.map((entry) => ({ name: entry.name, [field]: entry[field] }));
     const config = { clusters: each('cluster'), users: each('user'), contexts: each('context') };
     writeFileSync(this.kubeconfig, JSON.stringify({ apiVersion: 'v1', kind: 'Config', ...config }));
+  }
+
+  get #names() {
+    return Object.keys(this.sides) as SideName[];
   }
 
   kube = (side: SideName) => new Kube(kubectl, this.sides[side].kubeconfig, this.namespace);
@@ -217,7 +229,7 @@ export class Pair {
     ).trim();
 
   async install(objects: readonly object[] = this.engine.objects()): Promise<void> {
-    for (const side of SIDES) await this.prepare(side);
+    for (const side of this.#names) await this.prepare(side);
     await this.kube('prod').apply(...objects);
     await this.kube('prod').ok(['rollout', 'status', 'sts/db', '--timeout=200s']);
     await this.sql('prod', this.engine.create);
@@ -275,7 +287,7 @@ export class Pair {
 
   /** Writes ten times a second to each side that takes writes. */
   startWriting(): void {
-    for (const side of SIDES) {
+    for (const side of this.#names) {
       let [child, isStopped] = [undefined, false];
       const connect = () => {
         if (isStopped) return;
@@ -339,19 +351,19 @@ export class Pair {
     const show = (side: SideName) =>
       this.kube(side).ok(['get', 'standbys,backupschedules,sts,pods,pvc,cm', '-o', 'wide']);
     const all = await Promise.all(
-      SIDES.map(async (side) => [side, await show(side), JSON.stringify(await this.status(side).catch(String))]),
+      this.#names.map(async (side) => [side, await show(side), JSON.stringify(await this.status(side).catch(String))]),
     );
     return all.flat().join('\n');
   }
 
   async remove(): Promise<void> {
     this.stopWriting();
-    for (const side of SIDES) await this.kube(side).try(['delete', 'namespace', this.namespace, '--wait=false']);
+    for (const side of this.#names) await this.kube(side).try(['delete', 'namespace', this.namespace, '--wait=false']);
     rmSync(this.home, { recursive: true, force: true });
   }
 }
 
-async function sideOf({ kube, kubeconfig }: Cluster): Promise<Side> {
+export async function sideOf({ kube, kubeconfig }: Cluster): Promise<Side> {
   const { subsets } = await kube.json(['get', 'endpoints', 'kubernetes', '-n', 'default']);
   return { kubeconfig, host: subsets[0].addresses[0].ip };
 }
@@ -361,6 +373,7 @@ export async function startSides() {
   const images = imagesFile('standby', [mariadbImage(), mysqlImage('8.0.33')].filter(Boolean));
   const [prod, dr] = [await startPerdure({ images }), await startCluster({ images })];
   return {
+    images,
     prod,
     dr,
     sides: { prod: await sideOf(prod), dr: await sideOf(dr) },

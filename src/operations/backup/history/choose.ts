@@ -1,6 +1,6 @@
 // Chooses the history that a restore takes if the user names none. If two could be meant, it takes neither.
 import { parseTime } from '../../../base/time.ts';
-import type { Histories, History } from './rivals.ts';
+import { type Histories, type History, isIn } from './rivals.ts';
 
 export interface Restoring {
   /** The cluster that is being restored to. */
@@ -18,9 +18,6 @@ type HistoryChoice =
   | { readonly doubt: string; readonly among: readonly History[] };
 
 const uidOf = ([newest]: History): string | undefined => newest!.spec.uid;
-
-const isIn = (cluster: string | undefined, [newest]: History): boolean =>
-  cluster !== undefined && newest!.spec.cluster === cluster;
 
 /** The histories that have taken the place of a replaced one, and have a backup to offer. */
 function successorsOf(histories: Histories, own: History): readonly History[] {

@@ -14,6 +14,9 @@ import { isLater, type Reach } from './windows.ts';
 /** Its backups, newest first. */
 export type History = readonly Backup[];
 
+export const isIn = (cluster: string | undefined, [newest]: History): boolean =>
+  cluster !== undefined && newest!.spec.cluster === cluster;
+
 /** The histories of one source, as a restore to `moment` sees them. Without a moment, it takes the latest data. */
 export class Histories {
   readonly all: readonly History[];
@@ -86,6 +89,15 @@ export class Histories {
   /** The histories that go back to the same database, including this one. */
   relativesOf(own: History): readonly History[] {
     return this.all.filter((other) => this.originOf(other) === this.originOf(own));
+  }
+
+  /**
+   * The backups whose workloads, and their heirs, `saved` takes over from. Kept volumes that return to service have no
+   * lineage, so a workload also continues those that were replaced in its cluster.
+   */
+  predecessorsOf(saved: Backup): readonly Backup[] {
+    const wasReplacedHere = (own: History): boolean => isIn(saved.spec.cluster, own) && !this.standing.includes(own);
+    return [...this.relativesOf([saved]), ...this.all.filter(wasReplacedHere)].flat();
   }
 
   /**

@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { SeededRandom } from '../../../simulator/time/seeded-random.ts';
-import { checkNotReplaced, takeOver } from './takeovers.ts';
+import { Histories } from './rivals.ts';
+import { checkNotReplaced, takeOver, takeoversIn } from './takeovers.ts';
 
 const HEIRS = ['a', 'b', 'c', 'd'];
 const SOURCE = { spec: { uid: 'source' } };
@@ -27,6 +28,7 @@ function interleavedStore(random: SeededRandom) {
     );
   return {
     run,
+    store,
     takeOver: (uid: string) => takeOver(store, { statefulSet: 'db', uid }, [SOURCE], 1000 * random.int(0, 2)),
     writersAmong: async (uids: string[]) => (await run(Promise.all(uids.map(mayWrite)))).flat(),
   };
@@ -48,4 +50,19 @@ it('leaves one writer, however the takeovers of several recoveries overlap', asy
     await store.run(store.takeOver(last));
     expect(await store.writersAmong(all), `seed ${seed}, taken back alone`).toEqual([last]);
   }
+});
+
+it('takes over from the heir of the database whose kept volumes have returned', async () => {
+  const { run, store, takeOver: recover, writersAmong } = interleavedStore(new SeededRandom(1));
+  await run(recover('heir'));
+  const backupOf = (uid: string, cluster: string) => ({
+    metadata: { name: uid, namespace: 'shop' },
+    spec: { statefulSet: 'db', uid, cluster },
+    status: { holdsUntil: '2026-01-01T00:00:00Z' },
+  });
+  const returned = backupOf('returned', 'prod');
+  const backups = [backupOf('source', 'prod'), backupOf('heir', 'dr'), returned];
+  const histories = new Histories(backups, [], await run(takeoversIn(store, 'db')), undefined);
+  await run(takeOver(store, returned.spec, histories.predecessorsOf(returned), 9000));
+  expect(await writersAmong(['source', 'heir', 'returned'])).toEqual(['returned']);
 });

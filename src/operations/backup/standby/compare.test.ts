@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { contentsOf, countedIn } from '../proof/contents.ts';
-import { compareReplayed, doubtsAboutLogins } from './compare.ts';
+import { compareReplayed, doubtsAboutDefinitions, doubtsAboutLogins } from './compare.ts';
 
 const contents = contentsOf(countedIn([['shop.t', '2', '2', 'exact', '77']]));
 
@@ -26,4 +26,15 @@ it.each([
   ['a new privilege', account + privilege, account, 1],
 ])('compares the logins of a standby after %s', (_, source, standby, count) => {
   expect(doubtsAboutLogins(source, standby)).toHaveLength(count);
+});
+
+it.each([
+  ['the same', { a: '1' }, { a: '1' }, { a: '1' }, 0],
+  ['another text', { a: '1' }, { a: '1' }, { a: '2' }, 1],
+  ['a missing object', { a: '1' }, { a: '1' }, {}, 1],
+  ['a dropped object', {}, {}, { a: '1' }, 1],
+  ['an object that was created while the log was shipped', {}, { a: '1' }, { a: '1' }, 0],
+])('compares the definitions of a standby with %s', (_, before, after, standby, count) => {
+  const maps = [before, after, standby].map((each) => new Map(Object.entries(each)));
+  expect(doubtsAboutDefinitions(...maps)).toHaveLength(count);
 });

@@ -1,5 +1,6 @@
 // Compares a standby with its source. A log that is not verbatim lacks whatever a client has chosen not to log.
 
+import { listed } from '../../base/text.ts';
 import type { Replayed } from '../../databases/log-driver.ts';
 import { accessHarms } from '../../workload/compare-logins.ts';
 import { parseLogins } from '../../workload/logins.ts';
@@ -23,7 +24,7 @@ export function compareReplayed({ contents }: Measurement, { markerCounts }: Rep
 export const doubtsIn = (outcome: Outcome | undefined): readonly string[] =>
   outcome?.result === 'failed' ? [differs(outcome.detail)] : [];
 
-/** The arguments are what `Audit.logins` has printed. */
+/** The arguments are what `Audit.catalog` has printed. */
 export function doubtsAboutLogins(source: string, standby: string): readonly string[] {
   const before = parseLogins(source, null);
   const after = parseLogins(standby, null);
@@ -32,4 +33,18 @@ export function doubtsAboutLogins(source: string, standby: string): readonly str
   if (harm !== undefined) return [differs(harm.text.split('. ')[0]!)];
   const lacksPrivileges = accessHarms({ ...compared, before: after, after: before }).length > 0;
   return lacksPrivileges ? [differs('it lacks accounts or privileges')] : [];
+}
+
+type Definitions = ReadonlyMap<string, string>;
+
+/** The source was read `before` and `after` its log was shipped. An object that has changed in between proves nothing. */
+export function doubtsAboutDefinitions(
+  before: Definitions,
+  after: Definitions,
+  standby: Definitions,
+): readonly string[] {
+  const isDifferent = (name: string): boolean =>
+    before.get(name) === after.get(name) && before.get(name) !== standby.get(name);
+  const names = [...new Set([...before.keys(), ...standby.keys()])].filter(isDifferent);
+  return names.length === 0 ? [] : [differs(`in the ${listed(names, 5)}`)];
 }

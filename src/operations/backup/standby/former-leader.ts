@@ -49,10 +49,10 @@ export async function adopt(
     });
 }
 
-/** Keeps the volumes of a standby that is replaced, if clients may have written to them without the log. */
+/** Keeps the volumes of a standby that is replaced, if the database has led on them. They may have files and writes that no log has. */
 export async function keepIfLed({ context, namespace }: Session, { target }: Planned, copy: Copy | undefined) {
   const id = copy && formerSetOf(copy);
-  if (copy === undefined || id === undefined || target.commands.log!.isVerbatim) return;
+  if (copy === undefined || id === undefined) return;
   const own = Object.values(copy.claims);
   const claims = (await claimsIn(context, namespace)).filter((each) => own.includes(nameOf(each)));
   if (claims.length === 0) return;
@@ -68,7 +68,7 @@ export async function keepIfLed({ context, namespace }: Session, { target }: Pla
     namespace,
     id,
     createdAt: rfc3339Micro(context.clock.now()),
-    reason: `the database led on them until ${copy.seededFrom}, so they may have writes that were not logged`,
+    reason: `the database led on them until ${copy.seededFrom}, so they may have files or writes that no log has`,
     workload: detached(target.set),
     bindings: [...others, ...bindings],
   });

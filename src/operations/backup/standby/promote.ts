@@ -36,8 +36,8 @@ import type { Standing } from './catch-up.ts';
 import { dropMarker } from './marker.ts';
 import { openLog } from './pieces.ts';
 import type { Copy, Promotion } from './record.ts';
+import { renewAccess } from './renew.ts';
 import { lastPieceAt, plannedRun } from './run.ts';
-import { renewSecrets } from './secrets.ts';
 import type { StoreSession } from './session.ts';
 import { beginUnmount, memberClaimName, mount, type Planned, removeAllBut } from './volumes.ts';
 
@@ -65,7 +65,7 @@ async function seal(session: StoreSession, base: StoredBackup, { copy, planned }
   const { context, journal, record } = session;
   if (record.phase === 'promoting' && record.promotion.bindings !== undefined)
     return session.save({ promotion: { ...record.promotion, by } });
-  const areRenewed = await renewSecrets(session, planned.target.set, planned.stored.manifests);
+  const areRenewed = await renewAccess(session, planned);
   const current = areRenewed ? await plannedRun(context, session, base, planned.pieces) : planned;
   const mounted = await mount(session, current, copy, copy.isChanging || copy.isSealed);
   const run = { ...mounted, standby: { span: copy.position.span } };

@@ -1,11 +1,11 @@
-// Before a cut-over stops the database, its standby must be seen to have the same rows and accounts.
+// Before a cut-over stops the database, its standby must be seen to have the same rows, accounts and definitions.
 
 import type { Measurement } from '../../backup/history/measurement-file.ts';
 import { logSourceOf } from '../../backup/log-source.ts';
 import { contentsOf, countedIn } from '../../backup/proof/contents.ts';
 import { loaderOf, locationsOf } from '../../backup/restore/load.ts';
 import type { Standing } from '../../backup/standby/catch-up.ts';
-import { doubtsAboutLogins } from '../../backup/standby/compare.ts';
+import { doubtsAboutDefinitions, doubtsAboutLogins } from '../../backup/standby/compare.ts';
 import type { Session } from '../../backup/standby/session.ts';
 import { mount } from '../../backup/standby/volumes.ts';
 import { type Context, OperationError } from '../../base/context.ts';
@@ -17,7 +17,8 @@ import { leaderOf } from './cut-over-source.ts';
 
 interface Reading {
   readonly measurement: Measurement;
-  readonly logins: string;
+  readonly catalog: string;
+  readCatalog(): Promise<string>;
 }
 
 const NOT_COMPARED =
@@ -40,18 +41,28 @@ export async function readForAudit(context: Context, set: StatefulSet): Promise<
       `${listed(unread, 5)} cannot be compared with the standby without blocking writers, so a write that was not logged would be lost`,
     );
   const measurement = { contents: contentsOf(tables), marker: measured.cursor };
-  return { measurement, logins: await member.text(audit.logins.running) };
+  const readCatalog = (): Promise<string> => member.text(audit.catalog.running);
+  return { measurement, catalog: await readCatalog(), readCatalog };
 }
 
 /** @throws OperationError unless the standby, which has replayed the log since the reading, has the same */
 export async function checkAudit(target: Session, { copy, planned }: Standing, reading: Reading): Promise<void> {
-  const isAccepted = copy.comparison?.result === 'unknown' && target.context.accepted?.includes('other-data');
+  const acceptsOtherData = target.context.accepted?.includes('other-data');
+  const isAccepted = copy.comparison?.result === 'unknown' && acceptsOtherData;
   if (copy.comparison?.result !== 'passed' && !isAccepted) throw new OperationError(NOT_COMPARED);
   const run = await mount(target, planned, copy);
   // The command creates an account for itself, which must not stay behind.
   await target.save({ copy: { ...copy, isChanging: true } });
-  const logins = await loaderOf(run).text(run.target.commands.log!.audit!.logins.replayed, locationsOf(run));
-  const doubts = doubtsAboutLogins(reading.logins, logins);
+  const { catalog, definitionsIn } = run.target.commands.log!.audit!;
+  const replayed = await loaderOf(run).text(catalog.replayed, locationsOf(run));
+  await target.save({ copy });
+  const before = definitionsIn(reading.catalog);
+  const after = definitionsIn(await reading.readCatalog());
+  const doubts = [
+    ...doubtsAboutLogins(reading.catalog, replayed),
+    // A server may not print a definition that it has loaded from a dump as its source does.
+    ...(acceptsOtherData ? [] : doubtsAboutDefinitions(before, after, definitionsIn(replayed))),
+  ];
   await target.save({ copy: { ...copy, doubts } });
-  if (doubts.length > 0) throw new OperationError(`the standby does not follow: ${doubts[0]}`);
+  if (doubts.length > 0) throw new OperationError(`the standby does not follow: ${doubts.join('. ')}`);
 }

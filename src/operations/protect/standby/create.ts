@@ -36,7 +36,7 @@ import { stateOf } from '../../workload/pods/stuck.ts';
 import { bindingOf } from '../identity.ts';
 import { jobSecretsFor } from '../job-secrets.ts';
 import { checkOperator } from '../preflight.ts';
-import { chooseSchedule, type RecoverOptions } from '../recovery-plan.ts';
+import { chooseSchedule, type RecoverOptions, schedulesInLog } from '../recovery-plan.ts';
 import { isSameStore, standbyOf } from './find.ts';
 import { createMissing, standbyObjects } from './objects.ts';
 
@@ -90,7 +90,12 @@ async function plan(context: Context, options: StandbyOptions) {
   const existing = await standbyOf(context, namespace, name);
   if (existing !== undefined && !isSameStore(existing.spec.store, store))
     throw new OperationError(`Standby ${existing.metadata.name} follows ${existing.spec.store}. Delete it first`);
-  const saved = chooseSchedule(savedSchedules(workloadIn(stored)), store, namespace);
+  const schedules = (await schedulesInLog(stored, keyFile)) ?? savedSchedules(workloadIn(stored));
+  const saved = chooseSchedule(schedules, store, namespace);
+  if (saved !== undefined && saved.spec.log === undefined)
+    throw new OperationError(
+      `BackupSchedule ${saved.name} of the source ships no log, so a standby could not follow. Run "perdure protect" there with --log-schedule`,
+    );
   const given = {
     credentialsSecret: credentialsSecret ?? existing?.spec.credentialsSecret,
     keyFile,

@@ -3,7 +3,8 @@
 import { SERVICE_ACCOUNTS, STATEFUL_SETS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { backupLog } from '../../backup/backup-log.ts';
-import { openSource } from '../../backup/source.ts';
+import { findMarkers } from '../../backup/proof/markers.ts';
+import { openSource, type Source } from '../../backup/source.ts';
 import type { Site } from '../../backup/standby/session.ts';
 import { openBackup, type StoredBackup } from '../../backup/stored.ts';
 import { BACKUP_SCHEDULES, type BackupSchedule } from '../../base/backup-schedule.ts';
@@ -19,7 +20,10 @@ import { checkCanStop, checkSwappable, missingPermission } from '../../custody/s
 import { examineReplicas } from '../../custody/swap/replica-data.ts';
 import { checkReplicaSets } from '../../custody/swap/replica-sets.ts';
 import { checkSharedPositions } from '../../custody/swap/shared-positions.ts';
+import { restartOf } from '../../databases/day-two.ts';
+import { driverOf } from '../../members/driver.ts';
 import { containerFor } from '../../members/index.ts';
+import { declaredBy } from '../../policy/next-start.ts';
 import { workloadOf } from '../../workload/database.ts';
 import { nameOf } from '../../workload/objects.ts';
 import { backsUp } from '../../workload/schedules.ts';
@@ -66,24 +70,44 @@ export async function sourceStandbyObjects(
 export const leaderOf = async (context: Context, set: StatefulSet) =>
   openSource({ ...context, report: () => {} }, await workloadOf(context, set));
 
+async function checkNothingStays(context: Context, { set, profile, commands, member }: Source): Promise<void> {
+  if (commands.survey === undefined) return;
+  const survey = await surveyOf(member, commands.survey, containerFor(set, profile)!);
+  if (survey.volatile.length > 0)
+    refuseUnlessAccepted(context, 'volatile-data', `the log does not have the data of ${listed(survey.volatile)}`);
+  const markers = survey.others.length === 0 ? [] : await findMarkers(member, survey);
+  const files = survey.others.map(({ path }) => path).filter((path) => !markers.includes(path));
+  if (files.length > 0)
+    refuseUnlessAccepted(
+      context,
+      'unmounted-files',
+      `the standby has only the database's files, so ${listed(files, 8)} would stay on the old volume`,
+    );
+}
+
+/** A server that would not start with its settings could neither take over nor come back. */
+async function checkStartsAgain(context: Context, { set, profile, member }: Source): Promise<void> {
+  const check = driverOf(profile).runsScripts ? restartOf(profile.name).settings : undefined;
+  if (check === undefined) return;
+  const effects = await check.judge(await member.text(check.command), member.name, () => declaredBy(context, set));
+  const [danger] = [...effects.dangers, ...(effects.unknowns ?? [])];
+  if (danger !== undefined) refuseUnlessAccepted(context, 'side-effects', `a cut-over is a restart, and ${danger}`);
+}
+
 /** @throws OperationError if stopping the database here would lose something that is in no log, or would get stuck */
 export async function checkCanLeave(context: Context, set: StatefulSet): Promise<void> {
   const { namespace = '' } = set.metadata;
   const missing = await missingPermission(context, namespace);
   if (missing !== undefined) throw new OperationError(`${missing}, which is needed to keep the volumes`);
-  const { profile, commands, member } = await leaderOf(context, set);
+  const source = await leaderOf(context, set);
+  const { profile, member } = source;
   // The members stop from the last to the first, so a failover manager would promote one that is still running.
   if (member.name !== firstMember(set))
     throw new OperationError(
       `${member.name} leads. Make the first member lead: perdure switchover sts/${nameOf(set)} --to ${firstMember(set)} -n ${namespace}`,
     );
-  const survey = commands.survey && (await surveyOf(member, commands.survey, containerFor(set, profile)!));
-  if (survey?.volatile.length)
-    refuseUnlessAccepted(
-      context,
-      'volatile-data',
-      `the rows of ${listed(survey.volatile)} are in no log, and would be lost`,
-    );
+  await checkNothingStays(context, source);
+  await checkStartsAgain(context, source);
   const onlyOnReplica = await examineReplicas(context, { set, profile });
   if (onlyOnReplica) refuseUnlessAccepted(context, 'replica-data', onlyOnReplica);
   await checkSharedPositions(context, set);

@@ -22,9 +22,11 @@ function causesOf(error) {
 }
 
 /** The rows that a restore of the latest data would have, or undefined if it would fail. */
-async function restoredRows({ store, allKeys: keyFile }, cluster) {
+async function restoredRows({ store, allKeys: keyFile, wasReinstalled }, cluster) {
+  // A cluster that has led prefers its own history to a new installation. A standby follows what any other would restore.
+  const context = wasReinstalled ? undefined : cluster.world;
   try {
-    const { stored } = await findBackup({ backup: { store, name: 'db' }, namespace, keyFile }, cluster.world);
+    const { stored } = await findBackup({ backup: { store, name: 'db' }, namespace, keyFile }, context);
     const data = JSON.parse(await textOf(stored));
     for (const piece of await logAfter(stored, keyFile)) loadLog(data, await textOf(piece));
     replay(data);
