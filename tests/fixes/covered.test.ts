@@ -31,6 +31,7 @@ const PASSED_ON = [
 /** Causes whose fixes are read-only, and that simulated nodes do not produce. */
 const ONLY_READ_ONLY_FIXES = [
   'data-left-behind',
+  'database-held',
   'frozen-image',
   'autoscaled',
   'cron-job-skips-runs',

@@ -120,7 +120,7 @@ const advising =
     throw new OperationError(`${error.message}. ${advice}`);
   };
 
-/** @throws OperationError */
+/** `known` is the backup of a standby that is to be promoted. @throws OperationError */
 export async function planRecovery(
   context: Context,
   options: RecoverOptions,
@@ -154,7 +154,9 @@ export async function planRecovery(
   const unknown = `the store does not show whether ${namespace}/${subject.name} still backs up into it from another cluster`;
   if (existing !== undefined) {
     const isShared = addressOf(existing.spec, namespace).replace(/\/+$/, '') === source;
-    const silence = isShared ? await silenceOf(context, found, saved?.spec, options) : undefined;
+    const isPromotion = known !== undefined;
+    const silence = isShared || isPromotion ? await silenceOf(context, found, saved?.spec, options) : undefined;
+    if (silence === null && isPromotion) throw new OperationError(`${unknown}. If it is gone, pass --source-is-gone`);
     if (silence === null)
       warn(
         'next-step',

@@ -1,6 +1,7 @@
 import { parseTime } from '../../../base/time.ts';
 import type { PersistentVolume, PersistentVolumeClaim, Pod, StatefulSet } from '../observed.ts';
 import { FORMER_UIDS_ANNOTATION } from '../set-identity.ts';
+import { isHeldClaim } from '../standby.ts';
 import type { World } from '../world.ts';
 import { operationsIn } from './operations.ts';
 import { ordinalIn } from './owner.ts';
@@ -209,7 +210,7 @@ export function orphanedClaims(facts: SetFacts, world: World): readonly Persiste
   const ordinals = new Set(members.map(({ ordinal }) => ordinal));
   if (operationsIn(namespace, world).some(({ workload }) => workload === name)) return [];
   return world.observed.claims
-    .filter((claim) => claim.metadata.namespace === namespace)
+    .filter((claim) => claim.metadata.namespace === namespace && !isHeldClaim(claim))
     .filter((claim) => {
       const claimName = claim.metadata.name ?? '';
       return (set.spec.volumeClaimTemplates ?? []).some((template) => {

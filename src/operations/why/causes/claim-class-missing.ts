@@ -11,6 +11,7 @@ import { listed, namesOf } from '../../base/text.ts';
 import type { World } from '../../base/world.ts';
 import { recreateSet } from '../day-two.ts';
 import { replaceClaim } from '../fixes.ts';
+import { leadsElsewhere } from './database-held.ts';
 
 const ofPlaceholder = (claim: PersistentVolumeClaim, world: World): Found => ({
   severity: usersOf(claim, world).length > 0 ? 'blocks' : 'note',
@@ -31,27 +32,13 @@ const ofPlaceholder = (claim: PersistentVolumeClaim, world: World): Found => ({
   ],
 });
 
-const ofHeld = (claim: PersistentVolumeClaim): Found => ({
-  severity: 'note',
-  says: reason(
-    'DatabaseLeadsElsewhere',
-    {},
-    () => 'it is a placeholder that never binds, because its database leads in another cluster',
-  ),
-  rule: {
-    text: 'In the cluster of a standby, a placeholder keeps the manifests from starting an old or empty database. It goes when the standby is promoted.',
-    source: 'docs/standby.md',
-  },
-  ways: [fix('see how current the standby is', kubectl(claim.metadata.namespace ?? '', 'get', 'standbys'))],
-});
-
 /** The claim's StorageClass does not exist. */
 export const claimClassMissing = cause({
   id: 'claim-class-missing',
   kind: 'PersistentVolumeClaim',
   applies(claim, world) {
     if (isPlaceholder(claim)) return ofPlaceholder(claim, world);
-    if (isHeldClaim(claim)) return ofHeld(claim);
+    if (isHeldClaim(claim)) return leadsElsewhere(claim, 'it is a placeholder that never binds');
     const storageClass = claim.spec.storageClassName ?? '';
     if (!isPending(claim) || storageClass === '' || !world.sees('classes') || classOf(claim, world) !== undefined)
       return null;

@@ -34,6 +34,7 @@ import { creationRefused } from './creation-refused.ts';
 import { cronJobLatestJob, cronJobSkipsRuns, cronJobSuspended } from './cron-job-state.ts';
 import { daemonSetPlacement } from './daemon-set-placement.ts';
 import { dataLeftBehind } from './data-left-behind.ts';
+import { databaseHeld } from './database-held.ts';
 import { deploymentRollout } from './deployment-rollout.ts';
 import { drainBlocked } from './drain-blocked.ts';
 import { drainHeld } from './drain-held.ts';
@@ -163,6 +164,7 @@ export const CAUSES: readonly Cause[] = [
   onDeleteOutdated,
   runningJob,
   reusedClaim,
+  databaseHeld,
   orphanedClaimsOfSet,
   ...dataLeftBehind,
   floatingImage,

@@ -213,6 +213,19 @@ export const SET_DATA_CASES: readonly Case[] = [
     ways: [['patch pv pv-1', 'loses data of the new pvc data-web-1']],
   },
   {
+    name: 'a database that leads in another cluster',
+    subject: web,
+    world: {
+      statefulSets: [set({ spec: { replicas: 0 }, status: { replicas: 0, readyReplicas: 0, availableReplicas: 0 } })],
+      claims: [claim(0, { spec: { storageClassName: 'standby.perdure.dev' } })],
+    },
+    path: ['database-held'],
+    state: 'fine',
+    reason: 'DatabaseLeadsElsewhere',
+    says: 'it is held, and takes no writes, because its database leads in another cluster',
+    never: 'scale-down',
+  },
+  {
     name: 'claims left by a scale-down',
     subject: web,
     world: changed(healthy(), { claims: [claim(3), claim(4, { status: { capacity: { storage: '20Gi' } } })] }),
