@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { PLANTED, withBug } from '../tests/sequences/planted.mjs';
+import { withRemembered } from '../tests/sequences/remembered.mjs';
 import { root } from './prepare.mjs';
 import { runBundled } from './run-bundled.mjs';
 
@@ -30,7 +31,10 @@ if (asked.includes('--plant-few')) plantFew(valueFor('--plant-few'));
 const id = valueFor('--plant');
 if (id !== undefined && !Object.hasOwn(PLANTED, id))
   throw new Error(`choose one of ${Object.keys(PLANTED).join(', ')}`);
-const edit = id && ((path) => withBug(PLANTED[id], path, () => readFileSync(path, 'utf8')));
+function edit(path) {
+  const read = () => readFileSync(path, 'utf8');
+  return (id && withBug(PLANTED[id], path, read)) ?? withRemembered(path, read);
+}
 // A command that the search kills cannot delete its temporary files.
 const scratch = mkdtempSync(join(tmpdir(), 'perdure-sequences-'));
 process.env.TMPDIR = scratch;

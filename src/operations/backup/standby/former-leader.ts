@@ -41,11 +41,12 @@ export async function adopt(
     const rest: VolumeSet = { kind: 'readable', phase: 'kept', namespace, id, createdAt, reason, workload, bindings };
     await (bindings.length === 0 ? forgetSet(context, kept) : replaceSet(context, rest));
   }
-  const { labels, ownerReferences } = belongingTo(standby);
+  // They get no owner, so that they outlast the Standby.
+  const { labels } = belongingTo(standby);
   const annotations = { [RESTORE_ANNOTATION]: record.token };
   for (const name of own)
     await context.client.patch({ ...PERSISTENT_VOLUME_CLAIMS, namespace }, name, 'merge', {
-      metadata: { labels: { ...labels, [VOLUME_SET_LABEL]: null }, annotations, ownerReferences },
+      metadata: { labels: { ...labels, [VOLUME_SET_LABEL]: null }, annotations },
     });
 }
 
@@ -75,6 +76,6 @@ export async function keepIfLed({ context, namespace }: Session, { target }: Pla
   const labels = { [STANDBY_LABEL]: null, [VOLUME_SET_LABEL]: id };
   for (const name of claims.map(nameOf))
     await context.client.patch({ ...PERSISTENT_VOLUME_CLAIMS, namespace }, name, 'merge', {
-      metadata: { labels, annotations: { [RESTORE_ANNOTATION]: null }, ownerReferences: null },
+      metadata: { labels, annotations: { [RESTORE_ANNOTATION]: null } },
     });
 }

@@ -94,7 +94,7 @@ async function plan(context: Context, options: StandbyOptions) {
   const saved = chooseSchedule(schedules, store, namespace);
   if (saved !== undefined && saved.spec.log === undefined)
     throw new OperationError(
-      `BackupSchedule ${saved.name} of the source ships no log, so a standby could not follow. Run "perdure protect" there with --log-schedule`,
+      `BackupSchedule ${saved.name} of the source ships no log, so a standby could not follow. Run "perdure protect" there with --store and --log-schedule`,
     );
   const given = {
     credentialsSecret: credentialsSecret ?? existing?.spec.credentialsSecret,

@@ -99,6 +99,11 @@ export async function checkCanLeave(context: Context, set: StatefulSet): Promise
   const { namespace = '' } = set.metadata;
   const missing = await missingPermission(context, namespace);
   if (missing !== undefined) throw new OperationError(`${missing}, which is needed to keep the volumes`);
+  const { items } = await context.client.list<BackupSchedule>({ ...BACKUP_SCHEDULES, namespace });
+  if (!items.some((each) => backsUp(each, set) && each.spec.log !== undefined))
+    throw new OperationError(
+      'no BackupSchedule ships its log, so the old cluster could not follow. Run "perdure protect" with --store and --log-schedule',
+    );
   const source = await leaderOf(context, set);
   const { profile, member } = source;
   // The members stop from the last to the first, so a failover manager would promote one that is still running.
