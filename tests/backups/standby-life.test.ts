@@ -110,20 +110,23 @@ describe.skipIf(!canRun || !hasEmulator('s3') || !IMAGES.every(canBuild))('a sta
 
   step('follows a failover', async () => {
     const before = await pair.volumes('dr');
-    await onSource('protect', 'sts/pg', '--failover', '--yes');
+    await onSource('protect', `sts/${pair.workload}`, '--failover', '--yes');
     await untilArmed('prod');
     // A new follower lacks the log from before its copy, so a switchover before the next log run would leave a gap.
     await pair.untilCaughtUp('dr');
-    await onSource('switchover', 'sts/pg');
+    await onSource('switchover', `sts/${pair.workload}`);
     await pair.untilCaughtUp('dr');
     expect(await pair.volumes('dr')).toEqual(before);
   });
 
-  step('takes failover and a rotated password with it, there and back', async () => {
+  step('takes failover with it in a cut-over', async () => {
     await untilArmed('prod');
     await cutOver('prod', 'dr');
     await untilArmed('dr');
-    await pair.run('dr', 'rotate', 'sts/pg', '-n', 'shop', '--yes');
+  });
+
+  step('brings a rotated password back', async () => {
+    await pair.run('dr', 'rotate', `sts/${pair.workload}`, '-n', 'shop', '--yes');
     await untilArmed('dr');
     const password = async (side: SideName) => (await pair.kube(side).json(['get', 'secret', 'db'])).data.password;
     expect(await password('prod')).not.toBe(await password('dr'));

@@ -60,8 +60,9 @@ describe.skipIf(!canRun)('a standby in another cluster', () => {
         const before = await volumes();
         const rehearsal = ['restore', `${pair.store}/db`, '--key-file', pair.keyFile, '--protect', '--test'];
         const { code, output } = await pair.spawn('dr', rehearsal).done;
-        // Only some tables of a busy MySQL can be compared with a log piece.
-        expect(name === 'mysql' ? [0, 2] : [0], output).toContain(code);
+        // A log piece may lack a full measurement of a busy MySQL, or of a MariaDB on a slow host.
+        const isUncompared = name !== 'postgresql' && output.includes('was not compared in full');
+        expect(code, output).toBe(isUncompared ? 2 : 0);
         expect(await volumes()).toEqual(before);
       });
 
