@@ -15,7 +15,7 @@ import { runSteps, stepsOf } from '../restore/steps.ts';
 import { whileReading } from '../retention/markers.ts';
 import type { StoredBackup } from '../stored.ts';
 import { compareReplayed, doubtsIn } from './compare.ts';
-import { formatOf, isSpoiled, isWorthSeeding, obstacleOf } from './decide.ts';
+import { doubted, formatOf, isSpoiled, isWorthSeeding, obstacleOf } from './decide.ts';
 import { keepIfLed } from './former-leader.ts';
 import { keepLogFrom } from './marker.ts';
 import type { Copy, Obstacle, Position } from './record.ts';
@@ -73,14 +73,8 @@ async function replayLeg(run: DatabaseRun, copy: Copy, leg: Leg, how: CatchUp): 
   const end = last === undefined ? from : positionOf(last);
   const cursors = progress && { cursors: endOf(end.span, progress.reached).cursors! };
   const position: Position = { ...end, span: { ...end.span, ...cursors }, own: progress?.own };
-  return {
-    ...copy,
-    position,
-    isChanging: false,
-    failures: 0,
-    doubts: [...new Set([...(copy.doubts ?? []), ...doubts, ...doubtsIn(comparison)])],
-    comparison,
-  };
+  const advanced = { ...copy, position, isChanging: false, failures: 0, comparison };
+  return doubted(advanced, [...doubts, ...doubtsIn(comparison)]);
 }
 
 /** A replay that cannot be repeated must not fail on a piece that is damaged, or that cannot be downloaded. */

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { contentsOf, countedIn } from '../proof/contents.ts';
-import { compareReplayed, doubtsAboutDefinitions, doubtsAboutLogins } from './compare.ts';
+import { compareReplayed, differencesInDefinitions, differencesInLogins } from './compare.ts';
 
 const contents = contentsOf(countedIn([['shop.t', '2', '2', 'exact', '77']]));
 
@@ -25,7 +25,7 @@ it.each([
   ['a revoked privilege', account, account + privilege, 1],
   ['a new privilege', account + privilege, account, 1],
 ])('compares the logins of a standby after %s', (_, source, standby, count) => {
-  expect(doubtsAboutLogins(source, standby)).toHaveLength(count);
+  expect(differencesInLogins(source, standby)).toHaveLength(count);
 });
 
 it.each([
@@ -36,5 +36,5 @@ it.each([
   ['an object that was created while the log was shipped', {}, { a: '1' }, { a: '1' }, 0],
 ])('compares the definitions of a standby with %s', (_, before, after, standby, count) => {
   const maps = [before, after, standby].map((each) => new Map(Object.entries(each)));
-  expect(doubtsAboutDefinitions(...maps)).toHaveLength(count);
+  expect(differencesInDefinitions(...maps)).toHaveLength(count);
 });

@@ -8,7 +8,7 @@ import { rowsOf } from '../../workload/transfer/member.ts';
 import type { Measurement } from '../history/measurement-file.ts';
 import { compareContents, countedIn, type Outcome } from '../proof/contents.ts';
 
-const differs = (what: string): string =>
+export const differs = (what: string): string =>
   `it differs from its source (${what}), as after a write that was not logged. It is loaded again from the next backup`;
 
 /** Undefined if the replay has not passed the place of the measurement. */
@@ -25,20 +25,20 @@ export const doubtsIn = (outcome: Outcome | undefined): readonly string[] =>
   outcome?.result === 'failed' ? [differs(outcome.detail)] : [];
 
 /** The arguments are what `Audit.catalog` has printed. */
-export function doubtsAboutLogins(source: string, standby: string): readonly string[] {
+export function differencesInLogins(source: string, standby: string): readonly string[] {
   const before = parseLogins(source, null);
   const after = parseLogins(standby, null);
   const compared = { isDescendant: true, hasSecret: () => false };
   const [harm] = accessHarms({ ...compared, before, after });
-  if (harm !== undefined) return [differs(harm.text.split('. ')[0]!)];
+  if (harm !== undefined) return [harm.text.split('. ')[0]!];
   const lacksPrivileges = accessHarms({ ...compared, before: after, after: before }).length > 0;
-  return lacksPrivileges ? [differs('it lacks accounts or privileges')] : [];
+  return lacksPrivileges ? ['it lacks accounts or privileges'] : [];
 }
 
 type Definitions = ReadonlyMap<string, string>;
 
 /** The source was read `before` and `after` its log was shipped. An object that has changed in between proves nothing. */
-export function doubtsAboutDefinitions(
+export function differencesInDefinitions(
   before: Definitions,
   after: Definitions,
   standby: Definitions,
@@ -46,5 +46,5 @@ export function doubtsAboutDefinitions(
   const isDifferent = (name: string): boolean =>
     before.get(name) === after.get(name) && before.get(name) !== standby.get(name);
   const names = [...new Set([...before.keys(), ...standby.keys()])].filter(isDifferent);
-  return names.length === 0 ? [] : [differs(`in the ${listed(names, 5)}`)];
+  return names.length === 0 ? [] : [`in the ${listed(names, 5)}`];
 }

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { isSpoiled, isWorthSeeding, obstacleOf } from './decide.ts';
+import { doubted, isSpoiled, isWorthSeeding, obstacleOf } from './decide.ts';
 import { continuing } from './route.ts';
 
 const at = (minute: number) => `2026-01-15T12:${String(minute).padStart(2, '0')}:00Z`;
@@ -92,6 +92,14 @@ it('is never loaded again with older data, nor again and again from the same bac
   const failing = { reason: 'ReplayFailing' };
   expect(isWorthSeeding(facts(), failing, { end: position(110) })).toBe(false);
   expect(isWorthSeeding(facts({ base: base({ holdsUntil: at(2) }) }), failing, { end: position(110) })).toBe(true);
+});
+
+it('is not loaded again from a backup that is older than a difference from its source', () => {
+  const first = doubted(facts().copy, ['a row differs']);
+  const copy = doubted({ ...first, position: position(200) }, ['another row differs']);
+  const isWorth = (minute) =>
+    isWorthSeeding(facts({ copy, base: base({ holdsUntil: at(minute) }) }), { reason: 'ReplayDoubtful' }, {});
+  expect([5, 11].map(isWorth)).toEqual([false, true]);
 });
 
 it('repeats an interrupted replay only by positions', () => {

@@ -12,6 +12,7 @@ import { descendsFrom, type Route } from './route.ts';
 /** A backup may be this far ahead of the log before the log counts as broken. */
 const SHIPPING_MS = 150_000;
 const MOST_FAILURES = 3;
+const MOST_DOUBTS = 10;
 
 /** Data can be continued only by a server that agrees in this. A log driver's replay needs the very same version. */
 export const formatOf = ({ status }: Backup): string => String(status.log?.cursors ? status.version : status.format);
@@ -19,6 +20,12 @@ export const formatOf = ({ status }: Backup): string => String(status.log?.curso
 /** Whether it is unknown what a copy has. Only a log of integer positions can be replayed twice. */
 export const isSpoiled = ({ isChanging, position }: Copy): boolean =>
   isChanging === true && position.span.cursors !== undefined;
+
+/** Records why a copy may differ from its source. */
+export function doubted(copy: Copy, found: readonly string[]): Copy {
+  const doubts = [...new Set([...(copy.doubts ?? []), ...found])].slice(0, MOST_DOUBTS);
+  return doubts.length === 0 ? copy : { ...copy, doubts, doubtedAt: copy.doubtedAt ?? copy.position.holdsUntil };
+}
 
 export interface Facts {
   /** The backup that a restore would take. */
@@ -56,8 +63,9 @@ export function obstacleOf({ base, takeovers, copy, route }: Facts): Obstacle | 
 
 /** Whether loading the backup, and then `fresh`, overcomes the obstacle. It never takes a standby back in time. */
 export function isWorthSeeding({ base, copy, route }: Facts, { reason }: Obstacle, fresh: Route): boolean {
-  // The same log would be replayed onto an earlier backup.
-  if (['ReplayDoubtful', 'ReplayFailing'].includes(reason)) return isLater(base.status.holdsUntil, copy.seededFrom);
+  // An earlier backup would get the same log, and would lack the same unlogged writes.
+  if (['ReplayDoubtful', 'ReplayFailing'].includes(reason))
+    return isLater(base.status.holdsUntil, copy.doubtedAt ?? copy.seededFrom);
   if (reason === 'PromotionAbandoned') return true;
   return (
     isLater(fresh.end.holdsUntil, route.end.holdsUntil) ||

@@ -43,6 +43,8 @@ export interface Copy {
   readonly failures?: number;
   /** Why its data may differ from the source's. */
   readonly doubts?: readonly string[];
+  /** How far it had got when the first doubt arose. */
+  readonly doubtedAt?: string | undefined;
   /** How it compared with its source in its last replay, if the source was measured there. */
   readonly comparison?: Outcome | undefined;
   /** A promotion has begun to end its recovery, so no more log can be added. */

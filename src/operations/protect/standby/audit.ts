@@ -5,7 +5,8 @@ import { logSourceOf } from '../../backup/log-source.ts';
 import { contentsOf, countedIn } from '../../backup/proof/contents.ts';
 import { loaderOf, locationsOf } from '../../backup/restore/load.ts';
 import type { Standing } from '../../backup/standby/catch-up.ts';
-import { doubtsAboutDefinitions, doubtsAboutLogins } from '../../backup/standby/compare.ts';
+import { differencesInDefinitions, differencesInLogins, differs } from '../../backup/standby/compare.ts';
+import { doubted } from '../../backup/standby/decide.ts';
 import type { Session } from '../../backup/standby/session.ts';
 import { mount } from '../../backup/standby/volumes.ts';
 import { type Context, OperationError } from '../../base/context.ts';
@@ -58,11 +59,13 @@ export async function checkAudit(target: Session, { copy, planned }: Standing, r
   await target.save({ copy });
   const before = definitionsIn(reading.catalog);
   const after = definitionsIn(await reading.readCatalog());
-  const doubts = [
-    ...doubtsAboutLogins(reading.catalog, replayed),
+  const differences = [
+    ...differencesInLogins(reading.catalog, replayed),
     // A server may not print a definition that it has loaded from a dump as its source does.
-    ...(acceptsOtherData ? [] : doubtsAboutDefinitions(before, after, definitionsIn(replayed))),
+    ...(acceptsOtherData ? [] : differencesInDefinitions(before, after, definitionsIn(replayed))),
   ];
-  await target.save({ copy: { ...copy, doubts } });
-  if (doubts.length > 0) throw new OperationError(`the standby does not follow: ${doubts.join('. ')}`);
+  if (differences.length === 0) return;
+  const doubt = differs(differences.join('; '));
+  await target.save({ copy: doubted(copy, [doubt]) });
+  throw new OperationError(`the standby does not follow: ${doubt}`);
 }
