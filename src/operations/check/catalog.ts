@@ -60,6 +60,7 @@ const CAUSES: Readonly<Record<string, readonly [CheckSeverity, string]>> = {
   'object-terminating': ['warning', 'A deleted PodDisruptionBudget is held by a finalizer'],
   'on-delete-outdated': ['note', 'Pods run an old revision because the update strategy is OnDelete'],
   'operator-together': ['note', 'All replicas of the operator run on one node'],
+  'database-held': ['note', 'The database is held, because it leads in another cluster'],
   'orphaned-claims': ['note', 'Claims of removed replicas still exist'],
   'overlapping-selectors': ['warning', "Another StatefulSet's selector matches the same pods"],
   'parallel-crash-loop': ['warning', 'Pods that were started in parallel keep crashing'],

@@ -29,9 +29,18 @@ it('objects to dropping a replication filter, and notes other global variables',
   });
 });
 
-it("reports PostgreSQL's pending settings apart from its other obstacles", () => {
-  expect(postgresql.judge('port\n!would start in recovery\n', 'p-0').dangers).toEqual([
+it("reports PostgreSQL's pending settings apart from its other obstacles", async () => {
+  expect((await postgresql.judge('port\n!would start in recovery\n', 'p-0')).dangers).toEqual([
     'p-0 would start in recovery',
     'a restart of p-0 applies untried changes to port; see pg_file_settings',
   ]);
+});
+
+it.each([
+  [{ fsGroup: 999 }, 1],
+  [{ fsGroup: 999, fsGroupChangePolicy: 'OnRootMismatch' }, 0],
+  [{}, 0],
+])("judges a new private key in PostgreSQL's data directory under %j", async (securityContext, count) => {
+  const { dangers } = await postgresql.judge('?key\n', 'db-0', async () => JSON.stringify({ securityContext }));
+  expect(dangers).toHaveLength(count);
 });

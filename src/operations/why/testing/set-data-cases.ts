@@ -216,6 +216,8 @@ export const SET_DATA_CASES: readonly Case[] = [
     name: 'a database that leads in another cluster',
     subject: web,
     world: {
+      ...healthy(),
+      pods: [],
       statefulSets: [set({ spec: { replicas: 0 }, status: { replicas: 0, readyReplicas: 0, availableReplicas: 0 } })],
       claims: [claim(0, { spec: { storageClassName: 'standby.perdure.dev' } })],
     },
