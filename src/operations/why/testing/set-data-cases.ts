@@ -218,7 +218,12 @@ export const SET_DATA_CASES: readonly Case[] = [
     world: {
       ...healthy(),
       pods: [],
-      statefulSets: [set({ spec: { replicas: 0 }, status: { replicas: 0, readyReplicas: 0, availableReplicas: 0 } })],
+      statefulSets: [
+        set({
+          spec: { replicas: 0 },
+          status: { replicas: 0, readyReplicas: 0, availableReplicas: 0, currentReplicas: 0, updatedReplicas: 0 },
+        }),
+      ],
       claims: [claim(0, { spec: { storageClassName: 'standby.perdure.dev' } })],
     },
     path: ['database-held'],
