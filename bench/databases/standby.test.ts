@@ -28,8 +28,8 @@ const env: Record<string, string> = { ...S3_KEYS };
 let stopStore = () => {};
 
 afterAll(async () => {
-  await Promise.all([prod.remove(), dr.remove()]);
   stopStore();
+  await Promise.all([prod.remove(), dr.remove()]);
 });
 
 /** MinIO with TLS, on loopback, where the pods of both clusters reach it. */
