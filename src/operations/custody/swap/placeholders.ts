@@ -8,7 +8,7 @@ import { isHeldClaim } from '../../base/standby.ts';
 import { nameOf } from '../../workload/objects.ts';
 import { until } from '../../workload/pods/wait.ts';
 import type { Swap, VolumeSet } from '../volume-sets/set.ts';
-import { claimsIn, isPlaceholder, REBIND_MS, removeClaims, reserveFor } from './rebind.ts';
+import { claimsIn, holdsName, REBIND_MS, removeClaims, reserveFor } from './rebind.ts';
 
 /**
  * Gives the incoming placeholders their names, and returns whether they all have them. Until then, each outgoing volume
@@ -26,8 +26,8 @@ export async function createPlaceholders(
   const holders = async (): Promise<PersistentVolumeClaim[]> =>
     (await claimsIn(context, namespace)).filter((each) => names.includes(nameOf(each)));
   const present = await holders();
-  const others = present.filter((each) => !isPlaceholder(each));
-  const missing = wanted.filter((claim) => !isPlaceholder(present.find((each) => nameOf(each) === nameOf(claim))));
+  const others = present.filter((each) => !holdsName(each));
+  const missing = wanted.filter((claim) => !holdsName(present.find((each) => nameOf(each) === nameOf(claim))));
   for (const binding of outgoing.bindings)
     if (missing.map(nameOf).includes(nameOf(binding.claim))) await reserveFor(context, namespace, binding);
   await removeClaims(context, namespace, others, keepStopped);
@@ -40,5 +40,5 @@ export async function createPlaceholders(
   };
   // A ResourceQuota still counts the deleted claims for a moment.
   await until(context, 'the placeholders exist', create, REBIND_MS);
-  return (await holders()).filter(isPlaceholder).length === wanted.length;
+  return (await holders()).filter(holdsName).length === wanted.length;
 }

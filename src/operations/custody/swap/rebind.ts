@@ -91,7 +91,8 @@ export async function reserveFor({ client }: Context, namespace: string, { claim
   if (volume !== undefined) await client.patch(PERSISTENT_VOLUMES, volume.name, 'merge', { spec: { claimRef } });
 }
 
-export const isPlaceholder = (claim: PersistentVolumeClaim | null | undefined): boolean =>
+/** Whether this is a placeholder of a held database that is not being deleted. */
+export const holdsName = (claim: PersistentVolumeClaim | null | undefined): boolean =>
   !!claim && isHeldClaim(claim) && !claim.metadata.deletionTimestamp;
 
 /**
@@ -108,7 +109,7 @@ async function reserve(context: Context, namespace: string, bindings: readonly B
       areBound(holder, await volumeNamed(context, volume?.name)) &&
       holder?.status?.phase === 'Bound' &&
       !holder.metadata.deletionTimestamp;
-    const staysHeld = isHeldClaim(claim) && isPlaceholder(holder);
+    const staysHeld = isHeldClaim(claim) && holdsName(holder);
     if (holder !== undefined && !staysHeld && (await volumeOf(context, holder)) === null) obsolete.add(holder);
     if (volume === undefined) continue;
     for (const each of claims)
