@@ -3,6 +3,7 @@ import { execFileSync, spawn } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { loadavg } from 'node:os';
 import { join } from 'node:path';
+import { createInterface } from 'node:readline';
 import { afterAll, expect, it } from 'vitest';
 import {
   archiveWith,
@@ -98,13 +99,19 @@ it(`PostgreSQL, ${GIGABYTES} GB`, { timeout: 7_200_000 }, async () => {
   const other = await timeToFirstWrite('pgBackRest', restored, () =>
     restoreWithBackRest(restored, env.AWS_ENDPOINT_URL),
   );
-  await restored.ok(['delete', 'namespace', 'back-rest'], PATIENT);
+  // Its volume stays, because a file system that is freeing blocks delays every fsync.
+  await restored.ok(['delete', 'sts/db', '--cascade=foreground'], PATIENT);
+  const steps: string[] = [];
   let promoting: ReturnType<typeof start>;
   const own = await timeToFirstWrite('Perdure', standby, () => {
     promoting = start(dr, 'restore', `${STORE}/db`, '--protect', '--source-is-gone');
+    const began = performance.now();
+    const elapsed = () => ((performance.now() - began) / 1000).toFixed(1);
+    createInterface(promoting.child.stderr).on('line', (line) => steps.push(`${elapsed()} s: ${line}`));
   });
   // It goes on to take and test a backup.
   promoting.child.kill('SIGKILL');
-  console.log((await promoting.done).output, `${(own / other).toFixed(2)}× pgBackRest`);
+  await promoting.done;
+  console.log(`${steps.join('\n')}\n${(own / other).toFixed(2)}× pgBackRest`);
   expect(await sh(standby, digest)).toBe(expected);
 });

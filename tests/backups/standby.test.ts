@@ -66,10 +66,10 @@ describe.skipIf(!canRun)('a standby in another cluster', () => {
         expect(await volumes()).toEqual(before);
       });
 
-      async function refusesUnlogged([logged, notLogged]: string[], said: RegExp): Promise<void> {
+      async function refusesUnlogged([logged, notLogged]: string[], said: RegExp, ...more: string[]): Promise<void> {
         await pair.sql('prod', `${logged} SET sql_log_bin = 0; ${notLogged}`);
         const began = Date.now();
-        await expect(pair.run('prod', ...pair.switchover('dr'))).rejects.toThrow(said);
+        await expect(pair.run('prod', ...pair.switchover('dr'), ...more)).rejects.toThrow(said);
         expect(pair.since(began).sides).toEqual(['prod']);
         await pair.backUp('prod');
         await pair.untilCaughtUp('dr');
@@ -82,6 +82,30 @@ describe.skipIf(!canRun)('a standby in another cluster', () => {
         await inPod('sh', '-c', 'echo invoice >/data/upload.pdf');
         await expect(dryRun()).rejects.toThrow(/upload\.pdf would stay.*--accept unmounted-files/s);
         await inPod('rm', '/data/upload.pdf');
+      });
+
+      step('is refused while no schedule ships the log', async () => {
+        const { log } = (await pair.kube('prod').json(['get', 'backupschedule', 'db'])).spec;
+        const setLog = (value: object | null) =>
+          pair
+            .kube('prod')
+            .ok(['patch', 'backupschedule', 'db', '--type=merge', '-p', JSON.stringify({ spec: { log: value } })]);
+        await setLog(null);
+        await expect(dryRun()).rejects.toThrow('no BackupSchedule ships its log');
+        await pair.run(
+          'prod',
+          'backup',
+          'sts/db',
+          pair.store,
+          '-n',
+          name,
+          '--key-file',
+          pair.keyFile,
+          '--log',
+          '--with-secrets',
+        );
+        await expect(pair.addStandby('dr', '--dry-run')).rejects.toThrow('ships no log');
+        await setLog(log);
       });
 
       if (name === 'postgresql')
@@ -107,7 +131,12 @@ describe.skipIf(!canRun)('a standby in another cluster', () => {
           await pair.sql('prod', 'DROP TABLE shop.plain;');
         });
         step('is refused without unlogged changes to accounts and definitions, until the next backup', () =>
-          refusesUnlogged(unlogged.catalog, /leaver.*routine shop.two.*indexes of table shop.notes/s),
+          refusesUnlogged(
+            unlogged.catalog,
+            /leaver.*routine shop.two.*indexes of table shop.notes/s,
+            '--accept',
+            'other-data',
+          ),
         );
       }
 

@@ -6,7 +6,9 @@ import { findBackup } from '../../src/operations/backup/restore/find.ts';
 import { BACKUP_SCHEDULES } from '../../src/operations/base/backup-schedule.ts';
 import { contextOf, pause } from '../../src/operations/base/context.ts';
 import { CRDS } from '../../src/operations/crds/index.ts';
+import { accepting } from '../../src/operations/custody/risks.ts';
 import { backup, check, planRecover, recover, restore, withStore } from '../../src/operations/index.ts';
+import { planRecovery } from '../../src/operations/protect/recovery-plan.ts';
 import { confirmSilence, lastWriteOf, nextWriteBy } from '../../src/operations/protect/source-silence.ts';
 import { resources, startCluster, type TestCluster } from '../../src/testing/index.ts';
 import { keyFileWith } from '../rig/backups/keys.ts';
@@ -206,12 +208,26 @@ it('deletes no backup if the earlier retention is unknown', async () => {
 });
 
 it('waits for one run of the log, and notices a source that still writes', async () => {
-  const by = (schedule: string, hasLog = true) => nextWriteBy({ time: 5000, hasLog }, { log: { schedule } }, 6000);
-  expect([by('*/3 * * * *'), by('0 * * * *'), by('*/3 * * * *', false)]).toEqual([300_000, null, null]);
+  const by = (schedule: string, time: number, logTime?: number) =>
+    nextWriteBy({ time, logTime }, { log: { schedule } }, time + 1000);
+  expect(by('*/3 * * * *', 5000, 5000)).toBe(300_000);
+  expect(by('*/3 * * * *', 290_000, 5000)).toBe(480_000);
+  expect(by('0 * * * *', 5000, 5000), 'too long to wait').toBeNull();
+  expect(by('*/3 * * * *', 5000), 'no log').toBeNull();
+  expect(by('*/3 * * * *', 310_000, 5000), 'a backup while the log was overdue').toBeNull();
   const { stored } = await findBackup(choice());
   const before = await lastWriteOf(stored);
   await save();
   await expect(confirmSilence(contextOf({}), stored, before, 0, { isServing: true })).rejects.toThrow('still running');
+});
+
+it('promotes no standby beside an existing schedule unless the source is seen or said to be gone', async () => {
+  await target.apply(manifests.at(-1));
+  const { stored } = await findBackup(choice());
+  const plan = (options, context) =>
+    planRecovery(accepting(contextOf(context), options), options, { stored, choice: {} });
+  await expect(run({}, plan)).rejects.toThrow('If it is gone, pass --source-is-gone');
+  expect((await run({ sourceIsGone: true }, plan)).silence.deadline).toBe(0);
 });
 
 it('labels a copy, but not what it shares, and gives it no schedule', async () => {

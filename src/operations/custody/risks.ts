@@ -107,6 +107,10 @@ export const RISKS = {
     harm: 'A restore may give you older, fewer or other data than you asked for.',
     commands: '`restore`, `switchover --to-context`',
   },
+  'other-definitions': {
+    harm: 'A standby takes over although it has other tables, indexes, routines or views than its source, as after a change that was not logged.',
+    commands: '`switchover --to-context`',
+  },
   'partial-backup': {
     harm: 'A backup lacks some of the data, such as the messages of a running RabbitMQ.',
     commands: '`backup`, `protect`, `upgrade`, `migrate`',

@@ -10,7 +10,7 @@ it('does not take an unreadable log piece for a source that is gone', async () =
   const silence = confirmSilence(
     { clock: { now: () => 9000 } },
     { store, backup },
-    { time: 2000, hasLog: true },
+    { time: 2000, logTime: 2000 },
     5000,
     { isServing: true },
   );

@@ -26,7 +26,8 @@ const TO_CUT_OVER = 'To move it here, run "perdure switchover" with --to-context
 /** The source's newest backup or log piece. */
 export interface LastWrite {
   readonly time: number;
-  readonly hasLog: boolean;
+  /** The time of its newest log piece. */
+  readonly logTime?: number | undefined;
   /** The ID of the history that has it. */
   readonly history?: string;
 }
@@ -36,8 +37,8 @@ async function lastWriteAmong(store: BackupStore, own: readonly Backup[]): Promi
   const base = own.find(({ status }) => status.log !== undefined);
   const last = base && (await piecesOfLog(store, base)).at(-1);
   const piece = last && (await describedIn(store, last.name).catch(() => undefined));
-  const times = [newest, piece ?? newest].map(({ status }) => parseTime(status.holdsUntil));
-  return { time: Math.max(...times), hasLog: piece !== undefined, history: historyIdOf(newest) };
+  const logTime = piece && parseTime(piece.status.holdsUntil);
+  return { time: Math.max(parseTime(newest.status.holdsUntil), logTime ?? 0), logTime, history: historyIdOf(newest) };
 }
 
 /** Looks at every workload that goes back to the backup's database, except for `heir`, the UID of the restored one. */
@@ -45,7 +46,7 @@ export async function lastWriteOf(stored: StoredBackup, heir?: string): Promise<
   const [store, { backup }] = [presentOf(stored.store), stored];
   const all = byAge([backup, ...(await namesakesOf(store, backup))]);
   const related = new Histories(all, [], [], undefined).relativesOf([backup]).flat();
-  let latest: LastWrite = { time: 0, hasLog: false };
+  let latest: LastWrite = { time: 0 };
   for (const uid of new Set(related.map(({ spec }) => spec.uid))) {
     if (heir !== undefined && uid === heir) continue;
     const write = await lastWriteAmong(
@@ -58,9 +59,12 @@ export async function lastWriteOf(stored: StoredBackup, heir?: string): Promise<
 }
 
 /** The time by which a running source writes to the store again. Null if that is unknown, or too far off to wait for. */
-export function nextWriteBy({ time, hasLog }: LastWrite, spec: ScheduleSpec | undefined, now: number): number | null {
-  const due = hasLog && spec?.log !== undefined && !spec.suspend ? timeAfter(spec, 'log', time) : null;
-  return due === null || due + RUN_MS > now + LONGEST_WAIT_MS ? null : due + RUN_MS;
+export function nextWriteBy({ time, logTime }: LastWrite, spec: ScheduleSpec | undefined, now: number): number | null {
+  if (logTime === undefined || spec?.log === undefined || spec.suspend) return null;
+  const shippedBy = (after: number): number => (timeAfter(spec, 'log', after) ?? Number.POSITIVE_INFINITY) + RUN_MS;
+  // A source that took a backup while its log was overdue is silent even while it runs.
+  const wasShipping = time <= shippedBy(logTime);
+  return wasShipping && shippedBy(time) <= now + LONGEST_WAIT_MS ? shippedBy(time) : null;
 }
 
 /** Watches the store until `deadline`. @throws OperationError if the source has written to it since `before` */
@@ -79,12 +83,12 @@ export async function confirmSilence(
   }
   for (;;) {
     const leftMs = deadline - context.clock.now();
-    const { time, hasLog } = await lastWriteOf(stored, heir);
+    const { time, logTime } = await lastWriteOf(stored, heir);
     if (time > before.time)
       throw new OperationError(
         `its source is still running, and wrote to ${stored.store.address('')} at ${rfc3339(time)}. ${isServing ? TO_REHEARSE : TO_CUT_OVER}`,
       );
-    if (leftMs <= 0 && before.hasLog && !hasLog)
+    if (leftMs <= 0 && before.logTime !== undefined && logTime === undefined)
       throw new OperationError('the last log piece cannot be read, so its source may still be running. Try again');
     if (leftMs <= 0) return;
     await pause(context, Math.min(POLL_MS, leftMs));

@@ -1,21 +1,53 @@
 // A cluster that has led before still has the Secrets and NetworkPolicies of that time, and a restore overwrites neither.
 
+import { sha256Hex } from '../../../base/hash.ts';
 import { deepEqual } from '../../../base/json.ts';
+import { SECRETS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
+import { isStatus } from '../../../schema/status.ts';
+import type { Context } from '../../base/context.ts';
 import { HELD_AT_ANNOTATION } from '../../base/standby.ts';
 import { memberClaimsOf } from '../../custody/hold.ts';
+import { parkedName } from '../../custody/volume-sets/set.ts';
 import { addressOf, liveVersionOf, mayBeWrittenAfter, nameOf } from '../../workload/objects.ts';
 import { isOwnerMark } from '../../workload/owners.ts';
 import { hasValues, isSecret } from '../secret-outlines.ts';
 import type { Session } from './session.ts';
 import type { Planned } from './volumes.ts';
 
+const MANAGER = 'perdure-renew';
+const FORMER_SPEC_ANNOTATION = 'perdure.dev/former-spec';
+
 /** A controller would put its own version back, and so lock the clients out. */
 const isManaged = ({ metadata: { ownerReferences = [], labels, annotations } }: KubeObject): boolean =>
   ownerReferences.length > 0 || Object.keys({ ...labels, ...annotations }).some(isOwnerMark);
 
-const renewed = (live: KubeObject, stored: KubeObject): KubeObject =>
-  isSecret(live) ? { ...live, data: { ...live.data, ...stored.data } } : { ...live, spec: stored.spec };
+/** A promotion that has lost its claim may have renewed it already, which is no change by the user. */
+function isEditedAfter(live: KubeObject, time: string): boolean {
+  const { managedFields = [] } = live.metadata;
+  const ofOthers = managedFields.filter(({ manager }) => manager !== MANAGER);
+  const isOnlyOurs = managedFields.length > 0 && ofOthers.length === 0;
+  return !isOnlyOurs && mayBeWrittenAfter({ ...live, metadata: { managedFields: ofOthers } }, time);
+}
+
+function renewed(live: KubeObject, stored: KubeObject): KubeObject {
+  if (isSecret(live)) return { ...live, data: { ...live.data, ...stored.data } };
+  if (deepEqual(live.spec, stored.spec)) return live;
+  const annotations = { ...live.metadata.annotations, [FORMER_SPEC_ANNOTATION]: JSON.stringify(live.spec) };
+  return { ...live, metadata: { ...live.metadata, annotations }, spec: stored.spec };
+}
+
+/** The old volumes may need a Secret's former values, such as a key. Returns the name of the copy. */
+async function keepCopy({ client }: Context, namespace: string, { metadata, data }: KubeObject): Promise<string> {
+  const name = parkedName(
+    metadata.name ?? '',
+    `${sha256Hex(`${metadata.uid}/${metadata.resourceVersion}`).slice(0, 5)}-old`,
+  );
+  await client
+    .create({ ...SECRETS, namespace }, { apiVersion: 'v1', kind: 'Secret', metadata: { name }, data })
+    .catch((error: unknown) => isStatus(error, 'AlreadyExists') || Promise.reject(error));
+  return name;
+}
 
 /**
  * Gives the stored versions to those that have not changed since the database was held here. It would otherwise get back
@@ -30,10 +62,12 @@ export async function renewAccess({ context, namespace }: Session, { target, sto
   let hasChanged = false;
   for (const wanted of [...secrets, ...policies]) {
     const live = await liveVersionOf(context, namespace, wanted);
-    if (live === null || isManaged(live) || mayBeWrittenAfter(live, heldAt)) continue;
-    if (deepEqual(renewed(live, wanted), live)) continue;
-    await context.client.update(addressOf(wanted, namespace), renewed(live, wanted));
-    context.note(`${wanted.kind} ${nameOf(wanted)} is now as it was in the other cluster`);
+    if (live === null || isManaged(live) || isEditedAfter(live, heldAt)) continue;
+    const next = renewed(live, wanted);
+    if (deepEqual(next, live)) continue;
+    const kept = isSecret(live) ? `. Its former values are in ${await keepCopy(context, namespace, live)}` : '';
+    await context.client.update(addressOf(wanted, namespace), next, undefined, { fieldManager: MANAGER });
+    context.note(`${wanted.kind} ${nameOf(wanted)} is now as it was in the other cluster${kept}`);
     hasChanged = true;
   }
   return hasChanged;

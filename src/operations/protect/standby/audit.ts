@@ -12,7 +12,7 @@ import { mount } from '../../backup/standby/volumes.ts';
 import { type Context, OperationError } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';
 import { listed } from '../../base/text.ts';
-import { refuseUnlessAccepted } from '../../custody/risks.ts';
+import { flagFor, refuseUnlessAccepted } from '../../custody/risks.ts';
 import { rowsOf } from '../../workload/transfer/member.ts';
 import { leaderOf } from './cut-over-source.ts';
 
@@ -48,8 +48,8 @@ export async function readForAudit(context: Context, set: StatefulSet): Promise<
 
 /** @throws OperationError unless the standby, which has replayed the log since the reading, has the same */
 export async function checkAudit(target: Session, { copy, planned }: Standing, reading: Reading): Promise<void> {
-  const acceptsOtherData = target.context.accepted?.includes('other-data');
-  const isAccepted = copy.comparison?.result === 'unknown' && acceptsOtherData;
+  const { accepted = [], warn } = target.context;
+  const isAccepted = copy.comparison?.result === 'unknown' && accepted.includes('other-data');
   if (copy.comparison?.result !== 'passed' && !isAccepted) throw new OperationError(NOT_COMPARED);
   const run = await mount(target, planned, copy);
   // The command creates an account for itself, which must not stay behind.
@@ -59,13 +59,14 @@ export async function checkAudit(target: Session, { copy, planned }: Standing, r
   await target.save({ copy });
   const before = definitionsIn(reading.catalog);
   const after = definitionsIn(await reading.readCatalog());
-  const differences = [
-    ...differencesInLogins(reading.catalog, replayed),
-    // A server may not print a definition that it has loaded from a dump as its source does.
-    ...(acceptsOtherData ? [] : differencesInDefinitions(before, after, definitionsIn(replayed))),
-  ];
-  if (differences.length === 0) return;
-  const doubt = differs(differences.join('; '));
-  await target.save({ copy: doubted(copy, [doubt]) });
-  throw new OperationError(`the standby does not follow: ${doubt}`);
+  const inLogins = differencesInLogins(reading.catalog, replayed);
+  const inDefinitions = differencesInDefinitions(before, after, definitionsIn(replayed));
+  const what = [...inLogins, ...inDefinitions].join('; ');
+  if (what === '') return;
+  // A server may not print a definition that it has loaded from a dump as its source does.
+  const canAccept = inLogins.length === 0;
+  if (canAccept && accepted.includes('other-definitions')) return warn('accepted', `the standby differs ${what}`);
+  await target.save({ copy: doubted(copy, [differs(what)]) });
+  const advice = canAccept ? `. If it still differs then, pass ${flagFor('other-definitions')}` : '';
+  throw new OperationError(`the standby does not follow: ${differs(what)}${advice}`);
 }

@@ -3,6 +3,7 @@ import { STANDBYS } from '../../../../src/operations/base/standby.ts';
 import { recover } from '../../../../src/operations/protect/recover.ts';
 import { createStandby } from '../../../../src/operations/protect/standby/create.ts';
 import { cutOver } from '../../../../src/operations/protect/standby/cut-over.ts';
+import { namesIn } from '../store.ts';
 import { runCommand } from './command.ts';
 import { backUp, follow, isFit, SUBJECT, shipLog } from './jobs.ts';
 import { ADDRESS } from './store.ts';
@@ -14,6 +15,7 @@ const RIVALRY_MS = 15 * 60_000;
 /** How much earlier the first of two promotions begins. */
 const HEAD_STARTS_MS = [0, 0, 0, 10, 100, 1000, 4000];
 const START_MS = 60_000;
+const OVERDUE_MS = 100_000;
 
 export async function addStandby(sequence, cluster) {
   const { keyFile } = cluster;
@@ -90,11 +92,17 @@ async function besideSchedule(sequence, source, running) {
   return ended;
 }
 
+/** Without this evidence a source's silence proves nothing, and the manual requires `--source-is-gone`. */
+function showsShipping({ store, workload, backedUpAt, shipped }) {
+  const hasPiece = namesIn(store, /^log\./).some((name) => name.includes(workload));
+  return hasPiece && backedUpAt - shipped.time < OVERDUE_MS;
+}
+
 /** Promotes the standbys in `targets` at about the same time. */
 export async function promote(sequence, targets, step) {
   const { leader: source, oracle, setup } = sequence;
   const { command, pick } = step;
-  const sourceIsGone = source.isLost ? pick % 4 > 0 : pick % 4 === 0;
+  const sourceIsGone = source.isLost ? pick % 4 > 0 || !showsShipping(sequence) : pick % 4 === 0;
   const fit = targets.filter((each) => isFit(sequence, each));
   const { rows } = sequence.shipped;
   const mayBeRival = sequence.clock.now() - sequence.movedAt < RIVALRY_MS;

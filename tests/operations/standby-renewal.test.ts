@@ -1,0 +1,72 @@
+// The Secrets and NetworkPolicies that a former leader still has when it is promoted again.
+
+import { afterEach, beforeEach, expect, it } from 'vitest';
+import { renewAccess } from '../../src/operations/backup/standby/renew.ts';
+import { contextOf, pause } from '../../src/operations/base/context.ts';
+import { HELD_AT_ANNOTATION, HELD_CLASS } from '../../src/operations/base/standby.ts';
+import { resources, startCluster, type TestCluster } from '../../src/testing/index.ts';
+import { statefulSet } from '../rig/simulated/scenario.ts';
+
+const namespace = 'default';
+const [, set] = statefulSet({ replicas: 1, storage: null });
+const secret = (password: string) => ({
+  apiVersion: 'v1',
+  kind: 'Secret',
+  metadata: { name: 'db' },
+  data: { password: btoa(password) },
+});
+const policy = (port: number) => ({
+  apiVersion: 'networking.k8s.io/v1',
+  kind: 'NetworkPolicy',
+  metadata: { name: 'db' },
+  spec: { podSelector: {}, policyTypes: ['Ingress'], ingress: [{ ports: [{ port, protocol: 'TCP' }] }] },
+});
+let cluster: TestCluster;
+
+const list = async (resource) => (await cluster.client.list({ ...resource, namespace })).items;
+const passwords = async () => (await list(resources.SECRETS)).map(({ data }) => atob(data.password));
+const renew = (password: string, port = 1) =>
+  cluster.operate((context) =>
+    renewAccess(
+      { context: contextOf(context), namespace },
+      { target: { set, objects: [policy(port)] }, stored: { manifests: [secret(password)] } },
+    ),
+  );
+
+beforeEach(async () => {
+  cluster = await startCluster({ seed: 1 });
+  await cluster.apply([secret('first'), policy(1)]);
+  const [{ metadata }] = await list(resources.NETWORK_POLICIES);
+  await cluster.apply({
+    apiVersion: 'v1',
+    kind: 'PersistentVolumeClaim',
+    metadata: { name: 'data-db-0', annotations: { [HELD_AT_ANNOTATION]: metadata.creationTimestamp } },
+    spec: { storageClassName: HELD_CLASS, accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1' } } },
+  });
+  await cluster.operate((context) => pause(contextOf(context), 5000));
+});
+afterEach(() => cluster.stop());
+
+it('changes nothing if they are as in the other cluster', async () => {
+  expect(await renew('first')).toBe(false);
+  expect(await passwords()).toEqual(['first']);
+});
+
+it('keeps what it replaces', async () => {
+  expect(await renew('second', 2)).toBe(true);
+  expect(await passwords()).toEqual(['second', 'first']);
+  const [{ metadata, spec }] = await list(resources.NETWORK_POLICIES);
+  expect([spec, JSON.parse(metadata.annotations['perdure.dev/former-spec'])]).toEqual([policy(2).spec, policy(1).spec]);
+});
+
+it('renews them again after a promotion that was not finished', async () => {
+  await renew('second');
+  await renew('third');
+  expect((await passwords())[0]).toBe('third');
+});
+
+it('leaves a Secret that the user has changed since', async () => {
+  await cluster.apply(secret('mine'));
+  await renew('second');
+  expect(await passwords()).toEqual(['mine']);
+});
