@@ -39,7 +39,7 @@ import type { Copy, Promotion } from './record.ts';
 import { renewAccess } from './renew.ts';
 import { lastPieceAt, plannedRun } from './run.ts';
 import type { StoreSession } from './session.ts';
-import { beginUnmount, memberClaimName, mount, type Planned, removeAllBut } from './volumes.ts';
+import { beginUnmount, finishUnmount, memberClaimName, mount, type Planned, removeAllBut } from './volumes.ts';
 
 /** Another cluster has claimed the generation first. */
 export class ClaimLost extends OperationError {}
@@ -195,6 +195,7 @@ export async function putIntoService(
   await openLog(planned, session, { by, position, recovered });
   // The leader's records in the cluster belong to a member that is running.
   if (present?.metadata.annotations?.[PROMOTED_ANNOTATION] !== by) await prepare(run);
+  await finishUnmount(session);
   await bindVolumes(run, bindings);
   await createWorkload(run, by);
   await continueHistory(run, rfc3339(context.clock.now()));

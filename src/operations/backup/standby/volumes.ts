@@ -5,15 +5,19 @@ import { sha256Hex } from '../../../base/hash.ts';
 import { compareQuantity } from '../../../base/quantity.ts';
 import { CONFIG_MAPS, PERSISTENT_VOLUME_CLAIMS, PODS, SECRETS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
+import { isDone, isTerminating } from '../../base/facts/pod-facts.ts';
 import type { PersistentVolumeClaim, Pod } from '../../base/observed.ts';
 import { nullIfMissing } from '../../base/reads.ts';
 import { STANDBY_LABEL } from '../../base/standby.ts';
-import { create, deleteIfMarked, marked, removeHelper } from '../../custody/created.ts';
+import { create, deleteIfMarked, isMarked, marked, removeHelper } from '../../custody/created.ts';
+import { deleteObject } from '../../custody/effects.ts';
+import { createdBy } from '../../custody/permits.ts';
 import { requestOf } from '../../custody/swap/bindings.ts';
 import { parkedName } from '../../custody/volume-sets/set.ts';
 import { noteShell } from '../../members/lent-shell/with-shell.ts';
 import { addressOf, liveVersionOf, nameOf } from '../../workload/objects.ts';
 import { claimIn } from '../../workload/pods/claims.ts';
+import { until } from '../../workload/pods/wait.ts';
 import { templateNames } from '../../workload/volumes.ts';
 import { firstMember } from '../../workload/workload.ts';
 import { withStandIns } from '../restore/beside.ts';
@@ -28,6 +32,7 @@ export type Planned = Omit<DatabaseRun, 'journal'>;
 
 /** On the loader pod: a digest of its manifest. */
 const MANIFEST_ANNOTATION = 'perdure.dev/manifest';
+const UNMOUNT_MS = 3000;
 
 export const memberClaimName = ({ target }: Planned, template: string): string =>
   `${template}-${firstMember(target.set)}`;
@@ -149,6 +154,24 @@ export const beginUnmount = ({ context, journal, target }: DatabaseRun): Promise
     { target: { ...PODS, namespace: target.namespace }, name: loaderPodName(target) },
     journal.state.token,
   );
+
+/**
+ * Removes the pods that `beginUnmount` has deleted, as soon as their node reports that they have ended. The node itself
+ * would first clean up after them, and their claims would stay for that long.
+ */
+export async function finishUnmount({ context, namespace, standby, record }: Session): Promise<void> {
+  const pods = { ...PODS, namespace };
+  const labelSelector = `${STANDBY_LABEL}=${nameOf(standby)}`;
+  const areGone = async (): Promise<boolean> => {
+    const { items } = await context.client.list<Pod>(pods, { labelSelector });
+    const ending = items.filter((pod) => isTerminating(pod) && isMarked(pod, record.token));
+    for (const pod of ending.filter(isDone))
+      await deleteObject(context, pods, pod, createdBy(record.token, pod), { gracePeriodSeconds: 0 });
+    return ending.every(isDone);
+  };
+  // The deletion of the claims waits longer, and says what holds them.
+  await until(context, "the standby's pod has ended", areGone, UNMOUNT_MS).catch(() => context.signal.throwIfAborted());
+}
 
 /** Deletes the pods and objects of the standby, except for those of `kept`. No client has written to such a claim. */
 export async function removeAllBut(

@@ -32,10 +32,9 @@ control() { LC_ALL=C TZ=UTC pg_controldata . | sed -n "s/^$1: *//p"; }
 set -- -D . -c config_file=/dev/null -c lc_messages=C -c archive_mode=off -c max_replication_slots=1000
 # A replay writes the source's later values into the control file, so this can print others afterwards.
 recorded_settings() {
-  for name in wal_level wal_log_hints track_commit_timestamp max_connections max_worker_processes max_wal_senders \
-    max_prepared_xacts:max_prepared_transactions max_locks_per_xact:max_locks_per_transaction; do
-    echo "--${name#*:}=$(control "${name%:*} setting")"
-  done
+  LC_ALL=C pg_controldata . | sed -n 's/^max_prepared_xacts /max_prepared_transactions /
+    s/^max_locks_per_xact /max_locks_per_transaction /
+    s/^\([a-z_]*\) setting: */--\1=/p'
 }
 recorded=$(recorded_settings)
 # shellcheck disable=SC2086

@@ -8,6 +8,10 @@ const statusOf = (error: unknown): number | undefined =>
 export const isNotImplemented = (error: Error | undefined): boolean =>
   error?.name === 'NotImplemented' || statusOf(error) === 501;
 
+/** A server may close a pooled connection without notice, as MinIO does after it has refused a write. */
+const isClosedConnection = (error: NodeJS.ErrnoException | undefined): boolean =>
+  error?.code === 'ECONNRESET' || error?.code === 'EPIPE';
+
 const tokenAfter = (failures: number) => ({ getRetryCount: () => failures, getRetryDelay: () => 0 });
 
 /**
@@ -29,7 +33,7 @@ export function retryStrategy(
       // transit.
       const isRefused = errorType === 'CLIENT_ERROR' && error?.name !== 'BadDigest';
       if (failures >= attempts || isRefused || isNotImplemented(error)) throw error;
-      await pauseAfter(clock, failures);
+      if (failures > 1 || !isClosedConnection(error)) await pauseAfter(clock, failures);
       return tokenAfter(failures);
     },
     recordSuccess() {
