@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { afterAll, expect, it } from 'vitest';
 import {
+  archiveAll,
   archiveWith,
   backUpWithBackRest,
   database,
@@ -77,7 +78,7 @@ it(`PostgreSQL, ${GIGABYTES} GB`, { timeout: 7_200_000 }, async () => {
   await archiveWith(shop, 'true');
   await fill(shop, GIGABYTES);
   await sh(shop, 'pgbench -U postgres -i -q -s 5');
-  await backUpWithBackRest(shop, env.AWS_ENDPOINT_URL);
+  await backUpWithBackRest(shop, env.AWS_ENDPOINT_URL, { keepsArchiving: true });
   const shipLog = () => perdure(prod, 'backup', 'sts/db', STORE, '-n', 'shop', '--log');
   await perdure(prod, 'backup', 'sts/db', STORE, '-n', 'shop');
   await shipLog();
@@ -93,14 +94,20 @@ it(`PostgreSQL, ${GIGABYTES} GB`, { timeout: 7_200_000 }, async () => {
   const digest = psql('select count(*), sum(delta) from pgbench_history', 'select count(*) from t');
   const expected = await sh(shop, digest);
   await shipLog();
+  await archiveAll(shop);
   await prod.remove();
 
-  const restored = dr.in('back-rest');
-  const other = await timeToFirstWrite('pgBackRest', restored, () =>
-    restoreWithBackRest(restored, env.AWS_ENDPOINT_URL),
-  );
-  // Its volume stays, because a file system that is freeing blocks delays every fsync.
-  await restored.ok(['delete', 'sts/db', '--cascade=foreground'], PATIENT);
+  const withBackRest = async (namespace: string, replaysLog: boolean): Promise<number> => {
+    const restored = dr.in(namespace);
+    const seconds = await timeToFirstWrite(namespace, restored, () =>
+      restoreWithBackRest(restored, env.AWS_ENDPOINT_URL, { replaysLog }),
+    );
+    if (replaysLog) expect(await sh(restored, digest)).toBe(expected);
+    // Its volume stays, because a file system that is freeing blocks delays every fsync.
+    await restored.ok(['delete', 'sts/db', '--cascade=foreground'], PATIENT);
+    return seconds;
+  };
+  const others = [await withBackRest('back-rest-with-log', true), await withBackRest('back-rest-without-log', false)];
   const steps: string[] = [];
   let promoting: ReturnType<typeof start>;
   const own = await timeToFirstWrite('Perdure', standby, () => {
@@ -112,6 +119,6 @@ it(`PostgreSQL, ${GIGABYTES} GB`, { timeout: 7_200_000 }, async () => {
   // It goes on to take and test a backup.
   promoting.child.kill('SIGKILL');
   await promoting.done;
-  console.log(`${steps.join('\n')}\n${(own / other).toFixed(2)}× pgBackRest`);
+  console.log(`${steps.join('\n')}\n${others.map((each) => `${(own / each).toFixed(3)}×`).join(' and ')}`);
   expect(await sh(standby, digest)).toBe(expected);
 });

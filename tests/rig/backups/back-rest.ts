@@ -27,23 +27,29 @@ function backRestSettings(endpoint: string): string[][] {
 export const archiveWith = (shop: Kube, command: string) =>
   sh(shop, psql(`alter system set archive_command = '${command}'`, 'select pg_reload_conf()'));
 
-export async function backUpWithBackRest(shop: Kube, endpoint: string): Promise<void> {
+export async function backUpWithBackRest(shop: Kube, endpoint: string, { keepsArchiving = false } = {}): Promise<void> {
   const program = `${backRestSettings(endpoint)
     .map((each) => each.join('='))
     .join(' ')} pgbackrest`;
   await sh(shop, `${program} stanza-create`);
   await archiveWith(shop, `${program} archive-push %p`);
   await sh(shop, `${program} --start-fast backup`);
-  await archiveWith(shop, 'true');
+  if (!keepsArchiving) await archiveWith(shop, 'true');
+}
+
+/** Waits until the archive has all the WAL up to now. */
+export async function archiveAll(shop: Kube): Promise<void> {
+  const last = (await sh(shop, psql('select pg_walfile_name(pg_switch_wal())'))).trim();
+  await sh(shop, `until [ -e "$PGDATA/pg_wal/archive_status/${last}.done" ]; do sleep 0.2; done`);
 }
 
 /** As an operator does it: a new StatefulSet, whose init container restores onto its new claim. */
-export async function restoreWithBackRest(kube: Kube, endpoint: string): Promise<void> {
+export async function restoreWithBackRest(kube: Kube, endpoint: string, { replaysLog = false } = {}): Promise<void> {
   const [service, set] = database();
   const { spec } = set.spec.template;
   const [{ image, env, volumeMounts }] = spec.containers;
   env.push(...backRestSettings(endpoint).map(([name, value]) => ({ name, value })));
-  const command = ['pgbackrest', '--type=immediate', '--target-action=promote', 'restore'];
+  const command = ['pgbackrest', ...(replaysLog ? [] : ['--type=immediate', '--target-action=promote']), 'restore'];
   spec.initContainers = [{ name: 'restore', image, env, volumeMounts, command }];
   await kube.apply({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: kube.namespace } }, service, set);
 }

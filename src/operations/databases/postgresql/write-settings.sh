@@ -9,6 +9,7 @@ own() { [ "$(id -u)" != 0 ] || chown "$(stat -c %u:%g PG_VERSION)" "$1"; }
 printf '%s\n' "$files" | while IFS=: read -r content path; do
   case /$path/ in // | */../*) continue ;; esac
   [ ! -L "./$path" ] || continue
+  ! printf '%s\n' "$content" | base64 -d | cmp -s - "./$path" 2>/dev/null || continue
   case $path in */*) mkdir -p "./${path%/*}" && own "./${path%/*}" ;; esac
   printf '%s\n' "$content" | base64 -d >pgsql_tmp.perdure
   own pgsql_tmp.perdure
