@@ -215,7 +215,7 @@ export async function saveLog(context: Context, options: LogOptions, isLogStored
     previous,
     firstBase,
     present: await manifestsOfPiece(context, source, backup, destination),
-    settings: await settingsForStandby(context, store, source),
+    settings: await settingsForStandby(context, destination, source),
   };
   // The piece that this run has stored has no measurement, because that was postponed.
   const isPostponed = isLogStored && options.measure === undefined;

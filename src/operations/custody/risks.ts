@@ -97,7 +97,7 @@ export const RISKS = {
   },
   'stored-passwords': {
     harm: 'A file in which a server has stored a password goes to the store unencrypted.',
-    commands: '`backup`, `protect`, `restore --in-place --overwrite`',
+    commands: '`backup`, `protect`, `restore --in-place --overwrite`, `switchover --to-context`',
   },
   'open-network': {
     harm: 'A restored or migrated database is reachable by clients that could not reach its source, or can connect to what its source uses.',

@@ -96,6 +96,8 @@ export interface Measurement {
 export interface SettingsFiles {
   /** Prints them on the running server. */
   readonly read: Command;
+  /** Prints where they are, if the server may store a password in them. */
+  readonly directory?: Command;
   /** Reads that output from stdin, and gives loaded files the same. */
   readonly write: Command;
 }

@@ -100,9 +100,9 @@ function commandOf(
   const common = commonOptions(schedule, image);
   const owner = [`--owner=${scheduleOwner(metadata.name ?? '')}`, ...(keepsUnowned ? ['--keep-unowned'] : [])];
   const source = [`--namespace=${metadata.namespace}`, '--', `${kind}/${name}`, store];
-  if (task === 'log') return ['perdure', 'backup', ...common, ...owner, '--log', ...source];
-  const pods = [`--pending-timeout=${spec.pendingTimeout ?? '10m'}`];
   const accepted = (spec.accept ?? []).flatMap((id) => option('accept', id));
+  if (task === 'log') return ['perdure', 'backup', ...common, ...owner, ...accepted, '--log', ...source];
+  const pods = [`--pending-timeout=${spec.pendingTimeout ?? '10m'}`];
   if (task === 'test') {
     const where = test?.namespace === undefined ? '--test' : `--test-in=${test.namespace}`;
     const path = `${store.replace(/\/+$/, '')}/${name}`;

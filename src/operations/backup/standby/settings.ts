@@ -2,21 +2,42 @@
 // otherwise be gone after a promotion.
 
 import { type Context, failedTo } from '../../base/context.ts';
+import type { SettingsFiles } from '../../databases/log-driver.ts';
+import type { Member } from '../../workload/transfer/member.ts';
 import { loaderOf, locationsOf } from '../restore/load.ts';
 import type { DatabaseRun } from '../restore/run.ts';
 import { followedUntil } from '../retention/standby-markers.ts';
 import type { Source } from '../source.ts';
 import type { StoredBackup } from '../stored.ts';
-import type { BackupStore } from '../stores/store.ts';
+import { checkNoStoredPassword } from '../volumes/stored-passwords.ts';
+import { type Destination, encrypts } from '../write.ts';
+
+/** Configuration files are near the top of the data directory, and a full search would be too slow for every minute. */
+const SETTINGS_DEPTH = 2;
+
+/** @throws OperationError if the files have a password that a backup would refuse to store */
+async function readSettings(context: Context, destination: Destination, member: Member, files: SettingsFiles) {
+  const text = await member.text(files.read);
+  if (files.directory !== undefined && !encrypts(destination)) {
+    const directory = (await member.text(files.directory)).trim();
+    await checkNoStoredPassword(context, member, directory, member.name, SETTINGS_DEPTH);
+  }
+  return text;
+}
 
 /** Undefined if the source has no standby or no such files. A failure does not keep the log from being saved. */
-export async function settingsForStandby(context: Context, store: BackupStore, { set, commands, member }: Source) {
-  const command = commands.log?.settings?.read;
-  if (command === undefined || store.createOnce === undefined) return undefined;
+export async function settingsForStandby(
+  context: Context,
+  destination: Destination,
+  { set, commands, member }: Source,
+) {
+  const { store } = destination;
+  const files = commands.log?.settings;
+  if (files === undefined || store.createOnce === undefined) return undefined;
   const { namespace = '', name: statefulSet = '' } = set.metadata;
   const until = await followedUntil(store, { namespace, statefulSet }).catch(() => 0);
   if (until <= context.clock.now()) return undefined;
-  return member.text(command).catch(({ message }: Error) => {
+  return readSettings(context, destination, member, files).catch(({ message }: Error) => {
     context.signal.throwIfAborted();
     context.warn('fallback', `the log is saved without the configuration files that its standby needs: ${message}`);
     return undefined;

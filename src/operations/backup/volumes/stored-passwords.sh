@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# Prints the files below $2 in which a server has stored a password. It runs as the user that copies the files, so what
+# Prints the files below $2, down to the depth $3, in which a server has stored a password. It runs as the user that copies the files, so what
 # it may not read is not copied either. Any other failure fails the search.
 cd "$2" && command -v find >/dev/null || exit
 has_password() {
@@ -10,7 +10,7 @@ has_password() {
     *) grep -qE "^ *((archive|restore)_command.*(SECRET|PASSWORD|TOKEN)[A-Z_]*=[^\$ ]|primary_conninfo.*(password *=|://[^/@ ]*:[^/@ ]*@)|(requirepass|masterauth|primaryauth|sentinel auth-pass) +\"?[^\" ])" "$1" ;;
   esac
 }
-find . -type f \( -name 'master*.info' -o -name 'postgresql*.conf' -o -name recovery.conf -o -name '*pgpass' -o -name '*my.cnf' \
+find . ${3:+-maxdepth "$3"} -type f \( -name 'master*.info' -o -name 'postgresql*.conf' -o -name recovery.conf -o -name '*pgpass' -o -name '*my.cnf' \
   -o -name 'redis*.conf' -o -name 'valkey*.conf' -o -name 'sentinel*.conf' \) 2>/dev/null | while IFS= read -r file; do
   [ -r "$file" ] || continue
   has_password "$file"

@@ -13,8 +13,11 @@ export async function checkNoStoredPassword(
   reader: Pick<Member, 'text'>,
   directory: string,
   owner: string,
+  depth?: number,
 ): Promise<void> {
-  const files = (await reader.text(['sh', '-c', compact(SEARCH), 'sh', 'passwords', directory]))
+  const files = (
+    await reader.text(['sh', '-c', compact(SEARCH), 'sh', 'passwords', directory, ...(depth ? [String(depth)] : [])])
+  )
     .split('\n')
     .filter(Boolean);
   if (files.length > 0)

@@ -205,6 +205,7 @@ export const postgresqlBackup: BackupProfile = {
     batches: { room: onFiles([`echo $(($(stat -f -c '%a * %S' "$PGDATA/pg_wal/")))`]), replay: recovery('shutdown') },
     settings: {
       read: inServer([assign('SETTINGS_SQL', SETTINGS), readSettings]),
+      directory: inServer(['pwd']),
       write: onFiles([writeSettings]),
     },
     stopped: {

@@ -133,8 +133,9 @@ export async function shipLog(
   { namespace, name }: Subject,
 ): Promise<StoredBackup> {
   const { client, clock, random, signal } = context;
+  const accept = context.accepted?.includes('stored-passwords') ? (['stored-passwords'] as const) : [];
   const { metadata } = await backupLog(
-    { namespace, name, store, keyFile, measure: false },
+    { namespace, name, store, keyFile, measure: false, accept },
     { client, clock, random, signal },
   );
   return openBackup(store, metadata.name, keyFile);
