@@ -7,8 +7,9 @@ async function shown(columns: number | null): Promise<string> {
   let text = '';
   const display = new ProgressDisplay((more) => (text += more), clock, columns);
   display.show({ kind: 'step', step: 'load', description: 'load' });
-  display.show({ kind: 'bytes', bytes: 50 * 2 ** 20, totalBytes: 2 ** 30 });
-  await clock.advance(10_000);
+  await clock.advance(5000);
+  display.show({ kind: 'bytes', bytes: 50 * 2 ** 20, totalBytes: 2 ** 30, heldBy: 'the test' });
+  await clock.advance(5000);
   display.show({ kind: 'warning', message: 'table \u001b[2Jx' });
   display.end();
   await clock.advance(60_000);
@@ -16,13 +17,13 @@ async function shown(columns: number | null): Promise<string> {
 }
 
 it('names each step once in a log', async () => {
-  const status = '  50 MiB of 1 GiB, 5 MiB/s (10s)';
+  const status = '  50 MiB of 1 GiB, 5 MiB/s, 3m15s left (10s)';
   expect((await shown(null)).split('\n')).toEqual(['load', status, '! table ?[2Jx', status, '']);
 });
 
 it('redraws one line on a terminal, within its width', async () => {
   const [first] = (await shown(20)).split('\n');
-  expect(first!.split('\r\u001b[K').slice(1, 4)).toEqual(['load', 'load: 50 MiB of 1 G', 'load: 50 MiB of 1 G']);
+  expect(first!.split('\r\u001b[K').slice(-3, -1)).toEqual(['load: 50 MiB of 1 G', 'load: 50 MiB of 1 G']);
 });
 
 it('leaves a wait out of the rate', async () => {
@@ -31,7 +32,7 @@ it('leaves a wait out of the rate', async () => {
   display.show({ kind: 'step', step: 'move', description: 'move' });
   await clock.advance(8000);
   display.show({ kind: 'waiting', reason: 'copying' });
-  display.show({ kind: 'bytes', bytes: 2 ** 21 });
+  display.show({ kind: 'bytes', bytes: 2 ** 21, heldBy: 'the test' });
   await clock.advance(2000);
   expect(lines.at(-1)).toBe('  2 MiB, 1 MiB/s (10s)\n');
 });

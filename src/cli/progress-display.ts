@@ -1,8 +1,8 @@
-import { bytesText } from '../base/bytes.ts';
 import type { Clock, Timer } from '../base/clock.ts';
 import { humanDuration } from '../base/time.ts';
 import type { Progress } from '../operations/base/context.ts';
 import { printable } from './output.ts';
+import { TransferMeter } from './transfer-meter.ts';
 
 const TERMINAL_MS = 200;
 const LOG_MS = 10_000;
@@ -24,8 +24,8 @@ export class ProgressDisplay {
   #latest: Progress | undefined;
   /** True once the current step's description has been printed. */
   #isNamed = false;
-  /** When the current transfer began. A step may have several transfers, with waits between them. */
-  #transferBegan = 0;
+  /** A step may have several transfers, with waits between them. */
+  #meter = new TransferMeter(0);
   #timer: Timer | undefined;
 
   constructor(write: (text: string) => void, clock: Clock, columns: number | null, minorSteps?: ReadonlySet<string>) {
@@ -46,7 +46,11 @@ export class ProgressDisplay {
     else if (progress.kind === 'note') this.#line(`  ${progress.message}`);
     else if (progress.kind === 'waiting' && this.#step === undefined) this.#line(progress.reason);
     else this.#latest = progress;
-    if (progress.kind === 'step' || progress.kind === 'waiting') this.#transferBegan = this.#clock.monotonic();
+    const now = this.#clock.monotonic();
+    if (progress.kind === 'step' || progress.kind === 'waiting') this.#meter = new TransferMeter(now);
+    if (progress.kind !== 'bytes') return;
+    if (!this.#meter.continues(progress)) this.#meter = new TransferMeter(this.#meter.movedAt);
+    this.#meter.record(progress, now);
   };
 
   /** Ends the current step. */
@@ -82,15 +86,11 @@ export class ProgressDisplay {
     this.#write(`${this.#columns === null ? '' : '\r\u001b[K'}${printable(text)}\n`);
   }
 
-  /** How far the current step is, such as `50.0 MiB of 1.0 GiB, 5.0 MiB/s`. Empty if nothing is known. */
+  /** How far the current step is. Empty if nothing is known. */
   #detail(): string {
     const latest = this.#latest;
     if (latest?.kind === 'waiting') return latest.reason;
-    if (latest?.kind !== 'bytes') return '';
-    const { bytes, totalBytes = 0 } = latest;
-    const total = totalBytes > bytes ? ` of ${bytesText(totalBytes)}` : '';
-    const rate = (bytes * 1000) / Math.max(1, this.#clock.monotonic() - this.#transferBegan);
-    return `${bytesText(bytes)}${total}, ${bytesText(rate)}/s`;
+    return latest?.kind === 'bytes' ? this.#meter.text(this.#clock.monotonic()) : '';
   }
 
   #status(): string {

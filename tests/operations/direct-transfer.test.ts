@@ -124,6 +124,20 @@ describe.skipIf(process.platform !== 'linux')('a direct transfer', () => {
     expect(readFileSync(site.copy).equals(DATA)).toBe(true);
   });
 
+  it('says why nothing moves while a request is being repeated', async () => {
+    let [seen, reason] = [0, undefined];
+    const onData = (chunk: Buffer) => {
+      seen += chunk.length;
+      if (seen > 2e6 && reason === undefined) cut();
+    };
+    const site = setUp({ onData });
+    site.context.report = ({ heldBy }) => {
+      if (heldBy?.includes('repeated')) reason = heldBy;
+    };
+    await site.save();
+    expect(reason).toMatch(/^a request is being repeated after ".+"$/);
+  });
+
   it('falls back if the pod cannot reach the store, and runs the command once', async () => {
     const site = setUp({ onData: cut, data: Buffer.from('rows') });
     await site.save(sh('echo ran >>"$1"; cat "$1"', site.source));

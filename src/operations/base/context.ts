@@ -9,8 +9,8 @@ import { type HarmKind, isHarm, type WarningKind } from './warning.ts';
 export type Progress =
   /** `step` is a stable name, `description` is for people. */
   | { readonly kind: 'step'; readonly step: string; readonly description: string }
-  /** How much data the current step has moved. */
-  | { readonly kind: 'bytes'; readonly bytes: number; readonly totalBytes?: number }
+  /** How much data the current step has moved. Until the transfer ends, `heldBy` is why no more would move. */
+  | { readonly kind: 'bytes'; readonly bytes: number; readonly totalBytes?: number; readonly heldBy?: string }
   /** What the current step is waiting for. */
   | { readonly kind: 'waiting'; readonly reason: string }
   /** A fact about the run that asks nothing of the reader. */

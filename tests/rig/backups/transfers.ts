@@ -117,7 +117,9 @@ export class TransferSite {
       periodSeconds: 2,
     };
     const container = { image: 'example/minio:1', command: ['sh', '-c', serve], env, readinessProbe };
-    const kube = await this.#create('tls-s3', statefulSet('db', { container }));
+    const [service, set] = statefulSet('db', { container });
+    set.spec.volumeClaimTemplates = [claimTemplate('data', '100Gi')];
+    const kube = await this.#create('tls-s3', [service, set]);
     await eventually(() => kube.ok(['wait', 'pod/db-0', '--for=jsonpath={.status.phase}=Running']), 200_000);
     const { podIP } = (await kube.json(['get', 'pod/db-0'])).status;
     const request = `req -x509 -newkey rsa:2048 -nodes -subj /CN=s3 -addext subjectAltName=IP:${podIP} -keyout private.key -out public.crt`;

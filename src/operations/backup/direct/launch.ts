@@ -67,8 +67,8 @@ export class Agent extends Channel<AgentCalls, CommandCalls> {
   showProgress({ report }: Context, totalBytes?: number): void {
     let bytes = 0;
     this.handlers.progress = async (more) => {
-      bytes += more;
-      report({ kind: 'bytes', bytes, ...(totalBytes !== undefined && { totalBytes }) });
+      bytes += more.bytes;
+      report({ kind: 'bytes', ...more, bytes, ...(totalBytes !== undefined && { totalBytes }) });
     };
   }
 

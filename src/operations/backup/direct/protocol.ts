@@ -1,4 +1,5 @@
 // The messages between a command and its agent: the Node.js program that moves data in a helper pod.
+import type { Flow } from '../../../base/stream-flow.ts';
 import type { Compression } from '../../workload/transfer/filters.ts';
 import type { Measured } from '../../workload/transfer/receipt.ts';
 
@@ -104,7 +105,8 @@ export interface CommandCalls {
   signRange(range: Range & { readonly index: number }): Promise<SignedRequest>;
   /** Returns the key of one encrypted file, given its header. Both are in hex. */
   unwrap(file: { readonly index: number; readonly header: string }): Promise<string>;
-  progress(bytes: number): Promise<void>;
+  /** Its bytes are those since the last call. */
+  progress(flow: Flow): Promise<void>;
 }
 
 /** The command calls `hello` this often. An agent exits after `SILENCE_MS` without a message. */

@@ -7,39 +7,22 @@ import type { AgentCalls, CommandCalls, Fetching, Sending, Sent, SentPart } from
 import { checksItself, decode, encode, hasZstd } from './codec.ts';
 import { download } from './download.ts';
 import { Pipe, PipeClosed } from './pipe.ts';
+import { type Observe, withReports } from './reports.ts';
 import { RequestFailed, send } from './requests.ts';
 import { serveFiles, serveStream } from './server.ts';
 import { upload } from './upload.ts';
 
 const PROBE_MS = 10_000;
-const PROGRESS_BYTES = 32 * 1024 * 1024;
 const FORWARDED = { needsMd5: false, partBytes: 8 * 1024 * 1024 };
 
 type Command = Channel<CommandCalls, AgentCalls>;
 
-async function* reported(command: Command, content: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
-  let bytes = 0;
-  const report = (): void => {
-    void command.call('progress', bytes);
-    bytes = 0;
-  };
-  for await (const chunk of content) {
-    bytes += chunk.length;
-    if (bytes >= PROGRESS_BYTES) report();
-    yield chunk;
-  }
-  report();
-}
-
 const stored = (command: Command, { index, bytes }: Pick<Fetching, 'index' | 'bytes'>): AsyncIterable<Buffer> =>
-  reported(
-    command,
-    download(bytes, (range) => command.call('signRange', { ...range, index })),
-  );
+  download(bytes, (range) => command.call('signRange', { ...range, index }));
 
-async function save(command: Command, pipe: Pipe, sending: Sending): Promise<Sent> {
+async function save(command: Command, pipe: Pipe, sending: Sending, observe: Observe): Promise<Sent> {
   const recipients = sending.recipients?.map((key) => Buffer.from(key, 'hex'));
-  const plain = encode(reported(command, pipe.read(true)), sending.compression);
+  const plain = encode(observe(pipe.read(true)), sending.compression);
   const digest = new Digest();
   const content = digest.through(recipients ? encrypt(plain, recipients) : plain);
   const parts: SentPart[] = [];
@@ -58,12 +41,12 @@ async function peek(content: AsyncIterable<Buffer>) {
   return { start, whole: whole() };
 }
 
-async function load(command: Command, pipe: Pipe, file: Fetching): Promise<string | null> {
+async function load(command: Command, pipe: Pipe, file: Fetching, observe: Observe): Promise<string | null> {
   const { index, source } = file;
   const keyFor = async (header: Buffer): Promise<Buffer> =>
     Buffer.from(await command.call('unwrap', { index, header: header.toString('hex') }), 'hex');
   const digest = new Digest();
-  const content = digest.through(stored(command, file));
+  const content = digest.through(observe(stored(command, file)));
   let hashes: boolean;
   try {
     const { start, whole } = await peek(file.isEncrypted ? decryptWith(content, keyFor) : content);
@@ -81,9 +64,17 @@ async function load(command: Command, pipe: Pipe, file: Fetching): Promise<strin
   );
 }
 
+async function forward(command: Command, content: AsyncIterable<Buffer>): Promise<number> {
+  let total = 0;
+  for await (const { bytes } of upload(content, FORWARDED, (part) => command.call('signPart', part))) total += bytes;
+  return total;
+}
+
 /** `program` is the agent's own source code, which its thread runs too. */
 export function callsFor(command: Command, program: string): AgentCalls {
   const greeting = { hasZstd: hasZstd(), memoryLimit: process.constrainedMemory() || undefined };
+  const reporting = <T>(work: (observe: Observe) => Promise<T>): Promise<T> =>
+    withReports((flow) => command.call('progress', flow), work);
   let pipe: Pipe;
   return {
     hello: async () => greeting,
@@ -96,15 +87,10 @@ export function callsFor(command: Command, program: string): AgentCalls {
     async attach({ path, token, direction }) {
       pipe = await Pipe.open(path, token, direction, program);
     },
-    save: (sending) => save(command, pipe, sending),
-    load: (file) => load(command, pipe, file),
-    digest: (file) => digestOf(stored(command, file)),
-    async forward() {
-      const parts = upload(reported(command, pipe.read(false)), FORWARDED, (part) => command.call('signPart', part));
-      let total = 0;
-      for await (const { bytes } of parts) total += bytes;
-      return total;
-    },
+    save: (sending) => reporting((observe) => save(command, pipe, sending, observe)),
+    load: (file) => reporting((observe) => load(command, pipe, file, observe)),
+    digest: (file) => reporting((observe) => digestOf(observe(stored(command, file)))),
+    forward: () => reporting((observe) => forward(command, observe(pipe.read(false)))),
     receive: () => serveStream((content) => pipe.write(content, false)),
     end: () => pipe.end(),
     serve: ({ paths, writes }) => serveFiles(paths, writes),

@@ -73,15 +73,26 @@ export function send(method: string, signed: SignedRequest, body?: Body, timeout
   });
 }
 
+/** The last error of each request that is being repeated. */
+const failing = new Map<unknown, string>();
+
+export const failureBeingRetried = (): string | undefined => [...failing.values()].at(-1);
+
 /** @throws RequestFailed */
 export async function retrying<T>(attempt: () => Promise<T>): Promise<T> {
-  for (let failures = 1; ; failures++)
-    try {
-      return await attempt();
-    } catch (error) {
-      if (error instanceof Refused || failures === ATTEMPTS) throw new RequestFailed((error as Error).message);
-      await pauseAfter(foregroundClock, failures);
-    }
+  try {
+    for (let failures = 1; ; failures++)
+      try {
+        return await attempt();
+      } catch (error) {
+        const { message } = error as Error;
+        if (error instanceof Refused || failures === ATTEMPTS) throw new RequestFailed(message);
+        failing.set(attempt, message);
+        await pauseAfter(foregroundClock, failures);
+      }
+  } finally {
+    failing.delete(attempt);
+  }
 }
 
 /** Yields the results of `work` in order, while up to `atOnce` calls run. */
