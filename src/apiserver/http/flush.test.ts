@@ -52,3 +52,26 @@ it('delays an expensive flush only while events keep arriving, and up to a limit
   expect([await waitMs(0), await waitMs(15), await waitMs(1000)]).toEqual([10, 30, 60]);
   expect(await waitMs(0, 0)).toBe(20);
 });
+
+/** How many of 40 expensive flushes wait, if each watcher gets this many further events during a pause. */
+async function pausesWith(furtherEvents: number): Promise<number> {
+  const clock = new ManualClock();
+  let flushed = 0;
+  let pauses = 0;
+  clock.monotonic = () => clock.now() + flushed / 2;
+  const queue = new FlushQueue(clock);
+  for (let round = 1; round <= 40; round++) {
+    for (let i = 0; i < 40; i++) queue.add({ flush: () => void flushed++ });
+    await clock.settle();
+    if (flushed < 40 * round) {
+      pauses++;
+      for (let i = 0; i < 40 * furtherEvents; i++) queue.noteEvent();
+    }
+    await clock.advance(200);
+  }
+  return pauses;
+}
+
+it('stops pausing while that batches few events, but keeps trying it', async () => {
+  expect([await pausesWith(0), await pausesWith(1), await pausesWith(5)]).toEqual([3, 3, 39]);
+});

@@ -24,6 +24,10 @@ const QUIET_FACTOR = 0.5;
 /** The longest time that a flush is postponed, as a multiple of the previous flush's duration. */
 const PAUSE_FACTOR = 3;
 const MAX_PAUSE_MS = 100;
+/** A pause is worth its delay if each watcher gets at least this many further events during it. */
+const WORTHWHILE_EVENTS = 2;
+/** After a pause that was not, this many flushes run without one. */
+const PROMPT_FLUSHES = 15;
 
 /**
  * Batches the watch events of one event loop turn, and then flushes them with one socket write per watcher. With many
@@ -37,6 +41,8 @@ export class FlushQueue {
   #lastCostMs = 0;
   #lastEndedAt = 0;
   #hasNewEvents = false;
+  #batchedEvents = 0;
+  #promptFlushesLeft = 0;
   #lastJoined: { readonly parts: readonly Buffer[]; readonly bytes: Buffer } | null = null;
 
   constructor(clock: Clock) {
@@ -58,10 +64,13 @@ export class FlushQueue {
   /** Call when a stream that is already queued gets another event. */
   noteEvent(): void {
     this.#hasNewEvents = true;
+    this.#batchedEvents++;
   }
 
   #runLater(): void {
-    if (this.#lastCostMs <= CHEAP_MS) this.#clock.defer(() => this.#run());
+    const isPrompt = this.#lastCostMs <= CHEAP_MS || this.#promptFlushesLeft > 0;
+    this.#promptFlushesLeft = Math.max(0, this.#promptFlushesLeft - 1);
+    if (isPrompt) this.#clock.defer(() => this.#run());
     else this.#runWhenQuiet(this.#clock.monotonic() + Math.min(this.#lastCostMs * PAUSE_FACTOR, MAX_PAUSE_MS));
   }
 
@@ -73,8 +82,9 @@ export class FlushQueue {
     // that long after the previous flush ended.
     const quietAt = Math.max(now + this.#lastCostMs * QUIET_FACTOR, this.#lastEndedAt + this.#lastCostMs);
     this.#clock.setTimer(Math.min(quietAt, deadline) - now, () => {
-      if (this.#hasNewEvents && this.#clock.monotonic() < deadline) this.#runWhenQuiet(deadline);
-      else this.#run();
+      if (this.#hasNewEvents && this.#clock.monotonic() < deadline) return this.#runWhenQuiet(deadline);
+      if (this.#batchedEvents < WORTHWHILE_EVENTS * this.#dirty.size) this.#promptFlushesLeft = PROMPT_FLUSHES;
+      this.#run();
     });
   }
 
@@ -99,6 +109,7 @@ export class FlushQueue {
     const dirty = this.#dirty;
     this.#dirty = new Set();
     this.#scheduled = false;
+    this.#batchedEvents = 0;
     for (const stream of dirty) stream.flush();
     this.#lastJoined = null;
     // Do not measure small flushes: on a busy host they can be slow for unrelated reasons.

@@ -80,6 +80,8 @@ export class TransferSite {
   readonly home = mkdtempSync(join(tmpdir(), 'perdure-transfers-'));
   readonly env: Record<string, string> = { ...S3_KEYS, AWS_CA_BUNDLE: join(this.home, 'public.crt') };
   cluster: Cluster;
+  /** The address at which pods reach this host. The store's certificate is valid for it too. */
+  host: string;
 
   async start(): Promise<void> {
     const programs = isBed ? {} : { 'example/minio': minioPath(), node: fromConda('nodejs=24', 'node') };
@@ -91,6 +93,8 @@ export class TransferSite {
     }));
     this.cluster = await startCluster({ images: imagesFile('transfers', entries) });
     this.env.KUBECONFIG = this.cluster.kubeconfig;
+    const { subsets } = await this.cluster.kube.json(['get', 'endpoints', 'kubernetes', '-n', 'default']);
+    this.host = subsets[0].addresses[0].ip;
     await this.#startS3();
   }
 
@@ -122,7 +126,7 @@ export class TransferSite {
     const kube = await this.#create('tls-s3', [service, set]);
     await eventually(() => kube.ok(['wait', 'pod/db-0', '--for=jsonpath={.status.phase}=Running']), 200_000);
     const { podIP } = (await kube.json(['get', 'pod/db-0'])).status;
-    const request = `req -x509 -newkey rsa:2048 -nodes -subj /CN=s3 -addext subjectAltName=IP:${podIP} -keyout private.key -out public.crt`;
+    const request = `req -x509 -newkey rsa:2048 -nodes -subj /CN=s3 -addext subjectAltName=IP:${podIP},IP:${this.host} -keyout private.key -out public.crt`;
     execFileSync('openssl', request.split(' '), { cwd: this.home, stdio: 'pipe' });
     for (const file of ['private.key', 'public.crt'])
       await sh(kube, `cat >/data/${file}`, readFileSync(join(this.home, file), 'utf8'));
