@@ -8,7 +8,7 @@ import { STATEFUL_SETS } from '../client/resources.ts';
 import { BACKUP_SCHEDULES } from '../operations/base/backup-schedule.ts';
 import { DATA_POLICIES } from '../operations/base/data-policy.ts';
 import { isMarkedForFailover } from '../operations/base/failover.ts';
-import { isReplaced, isReturning, STANDBYS } from '../operations/base/standby.ts';
+import { hasDeadCutOver, isReplaced, STANDBYS } from '../operations/base/standby.ts';
 import { standbyOf } from '../operations/base/standby-set.ts';
 import { watchedJournalOf } from '../operations/base/watched-journal.ts';
 import { updateCrds } from '../operations/crds/outdated.ts';
@@ -64,7 +64,7 @@ const followCommands = (options: RecoveryOptions): (() => void) =>
 const followHolds = (options: RecoveryOptions): (() => void) =>
   onDemand(
     options,
-    (object) => isReplaced(object) || isReturning(object),
+    (object) => isReplaced(object) || hasDeadCutOver(object),
     async () => (await import('../operations/recovery/holds.ts')).startHolds,
     [BACKUP_SCHEDULES, STANDBYS],
   );

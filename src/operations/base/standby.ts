@@ -70,11 +70,14 @@ export interface Standby extends KubeObject {
 
 export const standbyAccountOf = (name: string): string => `perdure-standby-${name}`;
 
-/** The reason of the condition `Current` while the operator has to start the database again. */
+/** The reasons of the condition `Current` while the operator has to start the database again, or to hold it. */
 export const RETURNING = 'Returning';
+export const STOPPING = 'Stopping';
 
-export const isReturning = ({ status }: KubeObject): boolean =>
-  (status as StandbyStatus | undefined)?.conditions?.some(({ reason }) => reason === RETURNING) === true;
+export const hasDeadCutOver = ({ status }: KubeObject): boolean =>
+  (status as StandbyStatus | undefined)?.conditions?.some(
+    ({ reason }) => reason === RETURNING || reason === STOPPING,
+  ) === true;
 
 /** Whether a run of this BackupSchedule has found that a standby has replaced its database. */
 export const isReplaced = ({ status }: KubeObject): boolean => status?.handled?.replaced !== undefined;

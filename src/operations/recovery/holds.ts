@@ -1,11 +1,11 @@
 // Acts on what Jobs have found in the store, which the operator cannot read. It holds a database that a standby has
-// replaced, and starts one again whose cut-over has died.
+// replaced, and ends a cut-over that has died.
 
 import { rfc3339 } from '../../base/time.ts';
 import { keyOf, splitKey } from '../../client/meta.ts';
 import { STATEFUL_SETS } from '../../client/resources.ts';
 import type { KubeObject, ResourceId } from '../../schema/object.ts';
-import { comeBack } from '../backup/standby/depart.ts';
+import { comeBack, finishHold } from '../backup/standby/depart.ts';
 import { readRecord } from '../backup/standby/record.ts';
 import { withSession } from '../backup/standby/session.ts';
 import { BACKUP_SCHEDULES, type BackupSchedule, subjectOf } from '../base/backup-schedule.ts';
@@ -14,7 +14,7 @@ import type { StatefulSet } from '../base/observed.ts';
 import { nullIfMissing } from '../base/reads.ts';
 import { reconcileQueue } from '../base/reconcile-queue.ts';
 import { lastingUid } from '../base/set-identity.ts';
-import { isReplaced, isReturning, STANDBYS, type Standby } from '../base/standby.ts';
+import { hasDeadCutOver, isReplaced, STANDBYS, type Standby } from '../base/standby.ts';
 import { scaleToZero } from '../custody/effects.ts';
 import { hold } from '../custody/hold.ts';
 import { abandonedJournal } from '../custody/journal.ts';
@@ -48,10 +48,10 @@ async function holdReplaced(context: Context, schedule: BackupSchedule): Promise
   });
 }
 
-async function bringBack(context: Context, standby: Standby): Promise<void> {
+async function endCutOver(context: Context, standby: Standby): Promise<void> {
   const { phase, workload } = (await readRecord(context, standby)) ?? {};
-  if (phase === 'returning' && workload !== undefined)
-    await withSession(context, standby, { workload, waits: false }, comeBack);
+  if ((phase === 'returning' || phase === 'stopping') && workload !== undefined)
+    await withSession(context, standby, { workload, waits: false }, phase === 'returning' ? comeBack : finishHold);
 }
 
 /** Returns a function that stops it. */
@@ -82,7 +82,7 @@ export function startHolds({ client, clock, informers, onError }: RecoveryOption
     queue.start();
     return queue;
   }
-  const queues = [follow(BACKUP_SCHEDULES, isReplaced, holdReplaced), follow(STANDBYS, isReturning, bringBack)];
+  const queues = [follow(BACKUP_SCHEDULES, isReplaced, holdReplaced), follow(STANDBYS, hasDeadCutOver, endCutOver)];
   return () => {
     stopping.abort();
     for (const queue of queues) queue.stop();

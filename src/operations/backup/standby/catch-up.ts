@@ -155,12 +155,17 @@ async function choose(session: StoreSession, base: StoredBackup, takeovers: read
     if (route === undefined) throw noLog(base);
     return { route, obstacle: route.obstacle };
   }
-  const route = await routeFrom(session, session.record.workload ?? statefulSet, copy.position, takeovers);
-  const facts = { base: backup, takeovers, copy, route };
-  const obstacle = obstacleOf(facts);
+  const judge = async () => {
+    const route = await routeFrom(session, session.record.workload ?? statefulSet, copy.position, takeovers);
+    const facts = { base: backup, takeovers, copy, route };
+    return { route, facts, obstacle: obstacleOf(facts) };
+  };
+  const first = await judge();
+  const other = first.obstacle && (await fresh());
+  // A piece that has arrived in between must not count only for the backup.
+  const { route, facts, obstacle } = other === undefined ? first : await judge();
   if (obstacle === undefined) return { copy, route, obstacle };
   await session.save({ obstacle });
-  const other = await fresh();
   if (other !== undefined && isWorthSeeding(facts, obstacle, other)) return { route: other, obstacle: other.obstacle };
   // The manifests of another database cannot run this one's files.
   const canGoOn = obstacle.reason !== 'SourceChanged' && !copy.isSealed;

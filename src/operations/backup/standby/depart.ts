@@ -6,10 +6,12 @@ import { rfc3339 } from '../../../base/time.ts';
 import { failedTo, OperationError } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';
 import { lastingUid, ORIGINAL_UID_ANNOTATION } from '../../base/set-identity.ts';
-import { hold, undoHold } from '../../custody/hold.ts';
+import { hold, memberClaimsOf, undoHold } from '../../custody/hold.ts';
 import { parkedBindings } from '../../custody/swap/bindings.ts';
-import type { WholeSet } from '../../custody/volume-sets/set.ts';
-import { nameOf, typed } from '../../workload/objects.ts';
+import { startReplicaSets } from '../../custody/swap/replica-sets.ts';
+import { unfinishedSwap, type WholeSet } from '../../custody/volume-sets/set.ts';
+import { setsIn } from '../../custody/volume-sets/store.ts';
+import { liveVersionOf, nameOf, typed } from '../../workload/objects.ts';
 import { claimAfter } from '../history/takeovers.ts';
 import { loaderOf, locationsOf } from '../restore/load.ts';
 import { openBackup, type StoredBackup } from '../stored.ts';
@@ -79,6 +81,15 @@ export async function depart(
   return final;
 }
 
+/** The StatefulSet of a departure whose hold has not begun, or has been interrupted. */
+async function notHeldYet({ context, namespace }: Session, { set }: Departure): Promise<StatefulSet | undefined> {
+  const live = await liveVersionOf(context, namespace, typed(set));
+  const swap = unfinishedSwap(await setsIn(context, namespace), nameOf(set));
+  if (swap !== undefined) return live ?? swap.outgoing.workload;
+  const hasVolumes = live !== null && (await memberClaimsOf(context, namespace, live)).real.length > 0;
+  return hasVolumes ? live : undefined;
+}
+
 /** Ends the phase `leaving`. Unless the other side has claimed the next generation, this side does, and so locks it out. */
 export async function settleDeparture(session: StoreSession): Promise<void> {
   const { context, store, record } = session;
@@ -88,6 +99,8 @@ export async function settleDeparture(session: StoreSession): Promise<void> {
   const own = { from: successor, by: lastingUid(set) ?? '', time: rfc3339(context.clock.now()) };
   const { by } = await claimAfter(store, nameOf(set), since, own);
   if (by === own.by) return session.save({ phase: 'returning' });
+  if (copy === undefined && (await notHeldYet(session, departure)) !== undefined)
+    return session.save({ phase: 'stopping' });
   // A standby that was promoted without the end of the log lacks writes, so the volumes stay kept.
   const follows = by === successor && copy !== undefined;
   if (follows) await adopt(session, departure, copy);
@@ -102,5 +115,16 @@ export async function comeBack(session: Session): Promise<void> {
   context.report({ kind: 'step', step: 'put-back', description: `start sts/${nameOf(set)} again where it was` });
   await removeAllBut(session, undefined);
   await undoHold(context, set);
+  await session.save({ phase: 'following' });
+}
+
+/** Ends the phase `stopping`. It needs no store, but more permissions than a Standby's Job has. */
+export async function finishHold(session: Session): Promise<void> {
+  const { context, record } = session;
+  if (record.phase !== 'stopping') return;
+  const set = await notHeldYet(session, record.departure);
+  if (set !== undefined)
+    await hold(context, set, 'a standby replaced it during a cut-over, and may lack its last writes');
+  await startReplicaSets(context, session.namespace, nameOf(record.departure.set));
   await session.save({ phase: 'following' });
 }

@@ -74,6 +74,8 @@ async function followLocked(session: StoreSession, base: StoredBackup): Promise<
   const { record, context } = session;
   if (record.phase === 'returning')
     return { text: 'a cut-over was abandoned, so the operator starts the database again' };
+  if (record.phase === 'stopping')
+    return { text: 'another cluster has taken over, so the operator holds the database' };
   if (record.phase === 'promoting' && (await claimedPromotion(session)) !== undefined)
     return { text: 'its promotion has not finished' };
   // A command may have promoted it while this run waited for the lock.

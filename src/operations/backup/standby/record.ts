@@ -78,7 +78,13 @@ type Phase =
   /** Nothing is decided until one side has claimed the next generation. */
   | { readonly phase: 'leaving'; readonly departure: Departure }
   /** This side has claimed it, so the database has to come back. */
-  | { readonly phase: 'returning'; readonly departure: Departure };
+  | { readonly phase: 'returning'; readonly departure: Departure }
+  /** Another side has claimed it before the database was held here, so that has to be finished. */
+  | { readonly phase: 'stopping'; readonly departure: Departure };
+
+/** Whether a cut-over from this cluster is unfinished. */
+export const isDeparting = (phase: Phase['phase'] | undefined): boolean =>
+  phase === 'leaving' || phase === 'returning' || phase === 'stopping';
 
 /** Why a standby does not follow its source. `reason` is a stable code. */
 export interface Obstacle {

@@ -3,7 +3,7 @@
 import { SECRETS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { occupantOf } from '../../backup/standby/follow.ts';
-import { readRecord } from '../../backup/standby/record.ts';
+import { isDeparting, readRecord } from '../../backup/standby/record.ts';
 import { baseOf } from '../../backup/standby/run.ts';
 import { type Site, withStoreSession } from '../../backup/standby/session.ts';
 import type { StoredBackup } from '../../backup/stored.ts';
@@ -62,9 +62,9 @@ async function checkDirection(
 ) {
   const { phase: there } = (await readRecord(to, target.standby)) ?? {};
   const { phase: here } = (await readRecord(from, source.standby)) ?? {};
-  if (there === 'leaving' || there === 'returning' || here === 'promoting')
+  if (isDeparting(there) || here === 'promoting')
     throw new OperationError('a cut-over in the other direction has not finished. Run that command again');
-  const isUnderWay = here === 'leaving' || here === 'returning';
+  const isUnderWay = isDeparting(here);
   const leaving = await occupantOf(from, source, base);
   const arriving = await occupantOf(to, target, base);
   if (isUnderWay || (leaving === 'none' && (there === 'promoting' || there === 'leading'))) return 'under-way';

@@ -5,10 +5,10 @@ import { generationOf } from '../../backup/history/takeovers.ts';
 import { checkAccepted } from '../../backup/restore/place.ts';
 import type { RestoreResult } from '../../backup/restore/result.ts';
 import { type CatchUp, catchUp, type Standing } from '../../backup/standby/catch-up.ts';
-import { comeBack, depart, settleDeparture } from '../../backup/standby/depart.ts';
+import { comeBack, depart, finishHold, settleDeparture } from '../../backup/standby/depart.ts';
 import { occupantOf } from '../../backup/standby/follow.ts';
 import { claimedPromotion, claimLead, putIntoService } from '../../backup/standby/promote.ts';
-import { type Position, readRecord } from '../../backup/standby/record.ts';
+import { isDeparting, type Position, readRecord } from '../../backup/standby/record.ts';
 import { positionOf } from '../../backup/standby/route.ts';
 import { type Locking, type Site, type StoreSession, withStoreSession } from '../../backup/standby/session.ts';
 import type { StoredBackup } from '../../backup/stored.ts';
@@ -90,6 +90,7 @@ async function approach(order: HandOver) {
 /** Ends a departure for which the other side has made no claim, and waits until the database answers again. */
 async function undo(source: StoreSession, subject: Subject): Promise<void> {
   await settleDeparture(source);
+  await finishHold(source);
   if (source.record.phase !== 'returning') return;
   const { context } = source;
   await comeBack(source);
@@ -155,7 +156,7 @@ export async function handOver(order: HandOver): Promise<HandedOver> {
   const { from, source, target, base, locking, namespace, name } = order;
   const isClaimed = async (): Promise<boolean> => (await claimedPromotion(target)) !== undefined;
   const { phase } = (await readRecord(from, source.standby)) ?? {};
-  if ((phase === 'leaving' || phase === 'returning') && !(await isClaimed()))
+  if (isDeparting(phase) && !(await isClaimed()))
     await withStoreSession(from, source, locking, (session) => resume(order, session));
   const stoppedAt = (await isClaimed()) ? undefined : await stopAndClaim(order);
 
@@ -171,6 +172,7 @@ export async function handOver(order: HandOver): Promise<HandedOver> {
       : await putIntoService(target, base, onServing).catch(failedTo(target.context, unstarted));
   await withStoreSession(from, source, locking, async (session) => {
     await settleDeparture(session);
+    await finishHold(session);
     await startReplicaSets(session.context, namespace, name);
   }).catch(({ message }: Error) =>
     from.warn('unfinished', `the old cluster is held, but not a standby yet (${message}). Run this command again`),

@@ -7,7 +7,7 @@ import { locateBackup } from '../../backup/restore/find.ts';
 import { checkAccepted } from '../../backup/restore/place.ts';
 import type { RestoreResult } from '../../backup/restore/result.ts';
 import { catchUp, type Standing } from '../../backup/standby/catch-up.ts';
-import { settleDeparture } from '../../backup/standby/depart.ts';
+import { finishHold, settleDeparture } from '../../backup/standby/depart.ts';
 import { occupantOf } from '../../backup/standby/follow.ts';
 import { claimedPromotion, claimLead, putIntoService } from '../../backup/standby/promote.ts';
 import { readRecord } from '../../backup/standby/record.ts';
@@ -134,6 +134,7 @@ async function claim(session: StoreSession, found: Found, plan: RecoveryPlan): P
   const { context } = session;
   const { base } = found;
   await settleDeparture(session);
+  await finishHold(session);
   if (session.record.phase === 'returning')
     throw new OperationError('the database still leads here, and the operator is starting it again');
   if ((await occupantOf(context, found, base)) !== 'none') throw new OperationError('the database is in service here');

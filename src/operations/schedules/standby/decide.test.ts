@@ -35,6 +35,7 @@ it.each([
   ['a failed Job', { record: following(), job: { is: 'failed', report: {} } }, 'False RunFailed'],
   ['data from the future', { record: following(10 * MINUTE) }, 'False ClocksDisagree'],
   ['a promotion', { record: { ...following(), phase: 'promoting' } }, 'False Promoting'],
+  ['a cut-over that another cluster has overtaken', { record: { phase: 'stopping' } }, 'False Stopping'],
   ['a cut-over', { record: { phase: 'leaving' } }, 'False CuttingOver'],
 ])('is not current with %s', (_, facts, current) => {
   expect(standbyWith().decide(5 * SECOND, { job: succeeded(), ...facts }).current).toBe(current);

@@ -5,7 +5,7 @@ import { parseTime, rfc3339 } from '../../../base/time.ts';
 import type { StandbyRecord } from '../../backup/standby/record.ts';
 import { TO_SERVE } from '../../base/facts/operator.ts';
 import { type Readiness, readinessConditions } from '../../base/readiness.ts';
-import { RETURNING, type Standby, type StandbyStatus } from '../../base/standby.ts';
+import { RETURNING, STOPPING, type Standby, type StandbyStatus } from '../../base/standby.ts';
 import type { JobState } from '../decide.ts';
 import { jobName } from '../job.ts';
 
@@ -73,6 +73,12 @@ function verdictOf({ standby, record, isUnserved, now }: StandbySnapshot, status
   if (isUnserved) return no('stalled', 'NamespaceNotServed', `the operator does not serve this namespace. ${TO_SERVE}`);
   if (record?.phase === 'returning')
     return no('reconciling', RETURNING, 'a cut-over was abandoned, and the database starts here again');
+  if (record?.phase === 'stopping')
+    return no(
+      'reconciling',
+      STOPPING,
+      'another cluster has taken over during a cut-over, and the database is stopped here',
+    );
   if (record?.phase === 'leaving')
     return no('reconciling', 'CuttingOver', 'the database is being cut over to another cluster');
   if (record?.phase === 'promoting')

@@ -1,4 +1,5 @@
 // Runs a command against one or two clusters and the store, and injects a fault at one of its writes to any of them.
+import { sleep } from '../../../../src/base/clock.ts';
 import { Process } from '../../process.ts';
 import { sharedViewOf } from './store.ts';
 
@@ -6,9 +7,10 @@ const NEVER = new Promise(() => {});
 
 /**
  * `call` gets the store, and a context for each cluster. The command counts as completed when it reports the step
- * `endsAt`, because it would go on to wait for Jobs. `onWrite` is told whether the fault has struck.
+ * `endsAt`, because it would go on to wait for Jobs. `onWrite` is told whether the fault has struck. Each listing of
+ * the store takes `listMs`.
  */
-export async function runCommand({ store, clock, clients }, clusters, step, call, { endsAt, onWrite } = {}) {
+export async function runCommand({ store, clock, clients }, clusters, step, call, { endsAt, onWrite, listMs } = {}) {
   const { kind, at, isOfStore } = step.fault ?? {};
   let [writes, hasStruck, hasEnded, error] = [0, false, false, undefined];
   const kill = () => {
@@ -29,7 +31,7 @@ export async function runCommand({ store, clock, clients }, clusters, step, call
     if (hasStruck && kind === 'store-fails') throw new Error('the store is gone');
   };
   const view = sharedViewOf(store, clock, {
-    beforeList: reach,
+    beforeList: listMs ? () => sleep(clock, listMs).then(reach) : reach,
     beforeWrite: () => reach().then(() => count(true).then(reach)),
     afterClaim: () => count(true).then(reach),
   });

@@ -79,9 +79,9 @@ export function generateStandbys(seed) {
   return { seed, setup, steps: Array.from({ length: 2 + below(3) }, () => oneOf(episodes)()).flat() };
 }
 
-export const KILLED_CUT_OVERS = ['rerun', 'operator'].flatMap((next) =>
+export const KILLED_CUT_OVERS = ['rerun', 'operator', 'promote'].flatMap((next) =>
   Array.from({ length: WRITES['cut-over'][0] }, (_, index) => ({
-    title: `a cut-over is killed after write ${index + 1}, and left to the ${next}`,
+    title: `a cut-over is killed after write ${index + 1}, and then: ${next}`,
     seed: 1,
     setup: { engine: 'postgresql', replicas: 1, hasLog: true, hasStandby: true, hasPolicy: true },
     steps: [{ command: 'cut-over', pick: 1, fault: { kind: 'kill', at: index + 1 }, next }],

@@ -1,4 +1,5 @@
 // The commands that create a standby or move the lead, and what must hold after each.
+import { followStandby } from '../../../../src/operations/backup/standby/follow.ts';
 import { STANDBYS } from '../../../../src/operations/base/standby.ts';
 import { recover } from '../../../../src/operations/protect/recover.ts';
 import { createStandby } from '../../../../src/operations/protect/standby/create.ts';
@@ -83,13 +84,10 @@ async function replacing(sequence, source, { shipped }, work) {
 
 /** The schedule of a source that is still running ships its log every minute. */
 async function besideSchedule(sequence, source, running) {
-  let hasEnded = false;
-  const ended = running.finally(() => {
-    hasEnded = true;
-  });
-  while (!(await source.until(() => hasEnded, 60_000)))
+  const hasEnded = settles(running);
+  while (!(await source.until(hasEnded, 60_000)))
     if (!source.isLost && source.database.takesWrites) await shipLog(sequence, source);
-  return ended;
+  return running;
 }
 
 /** Without this evidence a source's silence proves nothing, and the manual requires `--source-is-gone`. */
@@ -143,6 +141,32 @@ async function leaveToOperators(sequence, clusters) {
   }
 }
 
+/** Starts the Job of the source's Standby shortly after the other side's claim, while that is still opening its log. */
+function eagerJob(sequence, source, { fault, pick }) {
+  const claims = () => namesIn(sequence.store, /^takeover\..*\.claim\//).length;
+  const [before, loads] = [claims(), source.containers.loads];
+  const call = (store, context) => followStandby({ ...SUBJECT, store, keyFile: source.keyFile }, context);
+  let running: Promise<unknown> | undefined;
+  return {
+    onWrite() {
+      if (fault !== undefined || pick % 2 === 1 || claims() === before) return;
+      running ??= runCommand(sequence, [source], { command: 'follow' }, call, { listMs: 1 + pick / 8 });
+    },
+    async loads() {
+      if (running !== undefined) await source.until(settles(running), START_MS);
+      return source.containers.loads - loads;
+    },
+  };
+}
+
+function settles(promise) {
+  let hasSettled = false;
+  promise.finally(() => {
+    hasSettled = true;
+  });
+  return () => hasSettled;
+}
+
 /** After a fault, `step.next` is what happens first: a rerun, the operators, or a promotion beside the source's Job. */
 export async function cutOverTo(sequence, target, step) {
   const { leader: source, oracle, clients, setup } = sequence;
@@ -154,12 +178,17 @@ export async function cutOverTo(sequence, target, step) {
     clients.lastRow,
     target.containers.loads,
   ];
-  const attempt = (each) =>
-    runCommand(sequence, sides, each, (store, from, to) => cutOver({ ...SUBJECT, store }, from, to), {
+  const job = eagerJob(sequence, source, step);
+  const attempt = (each) => {
+    const sync = syncing(sequence, sides, each);
+    return runCommand(sequence, sides, each, (store, from, to) => cutOver({ ...SUBJECT, store }, from, to), {
       endsAt: SERVES,
-      onWrite: syncing(sequence, sides, each),
+      onWrite: (hasStruck) => sync(hasStruck).then(job.onWrite),
     });
+  };
   const first = await attempt(step);
+  const loadsOfSource = await job.loads();
+  if (mustWork && !sequence.isDisturbed) oracle.keptUp(source.name, { loads: loadsOfSource });
   let last = first;
   if (first.hasStruck) target.fitSince = undefined;
   if (first.hasStruck && (first.status !== 'completed' || step.fault.kind !== 'sync')) {
