@@ -92,18 +92,7 @@ describe.skipIf(!canRun)('a standby in another cluster', () => {
             .ok(['patch', 'backupschedule', 'db', '--type=merge', '-p', JSON.stringify({ spec: { log: value } })]);
         await setLog(null);
         await expect(dryRun()).rejects.toThrow('no BackupSchedule ships its log');
-        await pair.run(
-          'prod',
-          'backup',
-          'sts/db',
-          pair.store,
-          '-n',
-          name,
-          '--key-file',
-          pair.keyFile,
-          '--log',
-          '--with-secrets',
-        );
+        await pair.run('prod', 'backup', 'sts/db', pair.store, '-n', name, '--key-file', pair.keyFile, '--log');
         await expect(pair.addStandby('dr', '--dry-run')).rejects.toThrow('ships no log');
         await setLog(log);
       });
