@@ -116,7 +116,7 @@ export const PERDURE_KEYS: readonly PerdureKey[] = [
     ['promoted', 'StatefulSet', 'a UID', 'It is a promoted standby, whose log is shipped before its first backup.', 'reference/standby.md#in-the-store'],
     ['stopping-until', 'StatefulSet', 'a time', 'It is being stopped because another cluster takes over. Its DataPolicy refuses a scale-up until then.', 'standby.md#one-leader'],
     ['held-at', 'PersistentVolumeClaim', 'a time', 'When this placeholder replaced a volume in service.', 'standby.md#secrets'],
-    ['former-spec', 'NetworkPolicy', 'JSON', 'The rules that a promotion has replaced with those of the other cluster.', 'standby.md#secrets'],
+    ['former-spec', 'NetworkPolicy, BackupSchedule', 'JSON', 'The rules that a promotion has replaced with those of the other cluster.', 'standby.md#secrets'],
     ['manifest', 'Pod', 'a hash', "Shows whether a standby's pod has to be replaced.", 'reference/standby.md#in-the-cluster'],
     ['recreating', 'StatefulSet', '`true`', 'Some pods are not updated yet.', 'recreate.md#how-it-works'],
     ['lineage', 'StatefulSet', 'JSON', 'Ties a restored workload and its claims to the backups of its source.', 'reference/retention.md#after-a-restore'],

@@ -135,6 +135,10 @@ describe.skipIf(!canRun)('a standby in another cluster', () => {
           const [before, began, hooked] = [await volumes(), Date.now(), join(pair.home, `hook-${index}-`)];
           if (settings) await pair.sql(from, settings.change(from));
           await pair.kube(from).apply(policyFor(index));
+          const retention = { count: 20 + index };
+          await pair
+            .kube(from)
+            .ok(['patch', 'backupschedule', 'db', '--type=merge', '-p', JSON.stringify({ spec: { retention } })]);
           await pair.run(from, ...pair.switchover(to), '--on-serving', `touch ${hooked}$PERDURE_CONTEXT`);
           await pair.untilWritten(to);
           const { sides, pause } = pair.since(began);
@@ -143,6 +147,7 @@ describe.skipIf(!canRun)('a standby in another cluster', () => {
           expect(await volumes()).toEqual(before);
           expect(existsSync(hooked + to)).toBe(true);
           expect((await pair.kube(to).json(['get', 'networkpolicy', 'db'])).spec).toMatchObject(policyFor(index).spec);
+          expect((await pair.kube(to).json(['get', 'backupschedule', 'db'])).spec.retention).toMatchObject(retention);
           if (settings) expect(await pair.sql(to, settings.read)).toBe(settings.expected(from));
         });
 

@@ -1,9 +1,12 @@
-// The Secrets and NetworkPolicies that a former leader still has when it is promoted again.
+// The Secrets, NetworkPolicies and schedules that a former leader still has when it is promoted again.
 
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import { withSchedules } from '../../src/operations/backup/saved-schedules.ts';
 import { renewAccess } from '../../src/operations/backup/standby/renew.ts';
+import { BACKUP_SCHEDULES } from '../../src/operations/base/backup-schedule.ts';
 import { contextOf, pause } from '../../src/operations/base/context.ts';
 import { HELD_AT_ANNOTATION, HELD_CLASS } from '../../src/operations/base/standby.ts';
+import { CRDS } from '../../src/operations/crds/index.ts';
 import { resources, startCluster, type TestCluster } from '../../src/testing/index.ts';
 import { statefulSet } from '../rig/simulated/scenario.ts';
 
@@ -21,21 +24,34 @@ const policy = (port: number) => ({
   metadata: { name: 'db' },
   spec: { podSelector: {}, policyTypes: ['Ingress'], ingress: [{ ports: [{ port, protocol: 'TCP' }] }] },
 });
+const schedule = (store: string, count: number) => ({
+  apiVersion: 'perdure.dev/v1alpha1',
+  kind: 'BackupSchedule',
+  metadata: { name: 'db' },
+  spec: {
+    target: { statefulSet: 'db' },
+    store,
+    serviceAccountName: 'a',
+    backup: { schedule: '0 2 * * *' },
+    retention: { count },
+  },
+});
 let cluster: TestCluster;
 
 const list = async (resource) => (await cluster.client.list({ ...resource, namespace })).items;
 const passwords = async () => (await list(resources.SECRETS)).map(({ data }) => atob(data.password));
-const renew = (password: string, port = 1) =>
+const renew = (password: string, port = 1, more = []) =>
   cluster.operate((context) =>
     renewAccess(
       { context: contextOf(context), namespace },
-      { target: { set, objects: [policy(port)] }, stored: { manifests: [secret(password)] } },
+      { target: { set, objects: [policy(port)] }, stored: { manifests: [secret(password), ...more] } },
     ),
   );
 
 beforeEach(async () => {
   cluster = await startCluster({ seed: 1 });
-  await cluster.apply([secret('first'), policy(1)]);
+  await cluster.apply(CRDS);
+  await cluster.apply([schedule('s3://here', 2), secret('first'), policy(1)]);
   const [{ metadata }] = await list(resources.NETWORK_POLICIES);
   await cluster.apply({
     apiVersion: 'v1',
@@ -69,4 +85,11 @@ it('leaves a Secret that the user has changed since', async () => {
   await cluster.apply(secret('mine'));
   await renew('second');
   expect(await passwords()).toEqual(['mine']);
+});
+
+it("gives its schedule the leader's retention, but not its store", async () => {
+  const schedules = { ...BACKUP_SCHEDULES, namespace };
+  await cluster.client.patch(schedules, 'db', 'merge', { status: { observedGeneration: 7 } }, 'status');
+  await renew('first', 1, [withSchedules(set, [schedule('s3://there', 90)])]);
+  expect((await list(BACKUP_SCHEDULES))[0].spec).toMatchObject({ store: 's3://here', retention: { count: 90 } });
 });

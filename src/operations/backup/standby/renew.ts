@@ -1,16 +1,22 @@
-// A cluster that has led before still has the Secrets and NetworkPolicies of that time, and a restore overwrites neither.
+// A cluster that has led before still has the Secrets, NetworkPolicies and schedules of that time. A restore overwrites
+// none of them.
 
 import { sha256Hex } from '../../../base/hash.ts';
 import { deepEqual } from '../../../base/json.ts';
+import type { Target } from '../../../client/client.ts';
 import { SECRETS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { isStatus } from '../../../schema/status.ts';
+import { BACKUP_SCHEDULES, type BackupSchedule, type ScheduleSpec } from '../../base/backup-schedule.ts';
 import type { Context } from '../../base/context.ts';
+import { nullIfMissing } from '../../base/reads.ts';
 import { HELD_AT_ANNOTATION } from '../../base/standby.ts';
 import { memberClaimsOf } from '../../custody/hold.ts';
 import { parkedName } from '../../custody/volume-sets/set.ts';
 import { addressOf, liveVersionOf, mayBeWrittenAfter, nameOf } from '../../workload/objects.ts';
 import { isOwnerMark } from '../../workload/owners.ts';
+import { isWorkload } from '../../workload/workload.ts';
+import { savedSchedules } from '../saved-schedules.ts';
 import { hasValues, isSecret } from '../secret-outlines.ts';
 import type { Session } from './session.ts';
 import type { Planned } from './volumes.ts';
@@ -25,7 +31,7 @@ const isManaged = ({ metadata: { ownerReferences = [], labels, annotations } }: 
 /** A promotion that has lost its claim may have renewed it already, which is no change by the user. */
 function isEditedAfter(live: KubeObject, time: string): boolean {
   const { managedFields = [] } = live.metadata;
-  const ofOthers = managedFields.filter(({ manager }) => manager !== MANAGER);
+  const ofOthers = managedFields.filter(({ manager, subresource }) => manager !== MANAGER && subresource !== 'status');
   const isOnlyOurs = managedFields.length > 0 && ofOthers.length === 0;
   return !isOnlyOurs && mayBeWrittenAfter({ ...live, metadata: { managedFields: ofOthers } }, time);
 }
@@ -35,6 +41,48 @@ function renewed(live: KubeObject, stored: KubeObject): KubeObject {
   if (deepEqual(live.spec, stored.spec)) return live;
   const annotations = { ...live.metadata.annotations, [FORMER_SPEC_ANNOTATION]: JSON.stringify(live.spec) };
   return { ...live, metadata: { ...live.metadata, annotations }, spec: stored.spec };
+}
+
+/** The times and the retention follow the leader. The way to the store and the classes belong to this cluster. */
+function withRulesOf(
+  own: ScheduleSpec,
+  { timeZone, backup, log, test, retention, objectives }: ScheduleSpec,
+): ScheduleSpec {
+  const rules = {
+    timeZone,
+    backup: { ...own.backup, schedule: backup.schedule },
+    log,
+    test: test && { ...own.test, schedule: test.schedule },
+    retention,
+    objectives,
+  };
+  return JSON.parse(JSON.stringify({ ...own, ...rules }));
+}
+
+interface Renewal {
+  readonly resource: Target;
+  readonly live: KubeObject;
+  readonly wanted: KubeObject;
+}
+
+async function renewalsFor(
+  context: Context,
+  namespace: string,
+  { target, stored }: Planned,
+): Promise<readonly Renewal[]> {
+  const secrets = stored.manifests.filter((each) => isSecret(each) && hasValues(each));
+  const policies = target.objects.filter(({ kind }) => kind === 'NetworkPolicy');
+  const renewals: Renewal[] = [];
+  for (const wanted of [...secrets, ...policies]) {
+    const live = await liveVersionOf(context, namespace, wanted);
+    if (live !== null) renewals.push({ resource: addressOf(wanted, namespace), live, wanted });
+  }
+  const resource = { ...BACKUP_SCHEDULES, namespace };
+  for (const { name, spec } of stored.manifests.filter(isWorkload).flatMap(savedSchedules)) {
+    const live = await context.client.get<BackupSchedule>(resource, name).catch(nullIfMissing);
+    if (live !== null) renewals.push({ resource, live, wanted: { ...live, spec: withRulesOf(live.spec, spec) } });
+  }
+  return renewals;
 }
 
 /** The old volumes may need a Secret's former values, such as a key. Returns the name of the copy. */
@@ -51,22 +99,20 @@ async function keepCopy({ client }: Context, namespace: string, { metadata, data
 
 /**
  * Gives the stored versions to those that have not changed since the database was held here. It would otherwise get back
- * a password that was rotated in the other cluster, or admit clients that were locked out. Returns whether any has changed.
+ * a password that was rotated in the other cluster, admit clients that were locked out, or delete backups that are to be
+ * kept. Returns whether any has changed.
  */
-export async function renewAccess({ context, namespace }: Session, { target, stored }: Planned): Promise<boolean> {
-  const { placeholders } = await memberClaimsOf(context, namespace, target.set);
+export async function renewAccess({ context, namespace }: Session, planned: Planned): Promise<boolean> {
+  const { placeholders } = await memberClaimsOf(context, namespace, planned.target.set);
   const [heldAt] = placeholders.flatMap(({ metadata }) => metadata.annotations?.[HELD_AT_ANNOTATION] ?? []);
   if (heldAt === undefined) return false;
-  const secrets = stored.manifests.filter((each) => isSecret(each) && hasValues(each));
-  const policies = target.objects.filter(({ kind }) => kind === 'NetworkPolicy');
   let hasChanged = false;
-  for (const wanted of [...secrets, ...policies]) {
-    const live = await liveVersionOf(context, namespace, wanted);
-    if (live === null || isManaged(live) || isEditedAfter(live, heldAt)) continue;
+  for (const { resource, live, wanted } of await renewalsFor(context, namespace, planned)) {
+    if (isManaged(live) || isEditedAfter(live, heldAt)) continue;
     const next = renewed(live, wanted);
     if (deepEqual(next, live)) continue;
     const kept = isSecret(live) ? `. Its former values are in ${await keepCopy(context, namespace, live)}` : '';
-    await context.client.update(addressOf(wanted, namespace), next, undefined, { fieldManager: MANAGER });
+    await context.client.update(resource, next, undefined, { fieldManager: MANAGER });
     context.note(`${wanted.kind} ${nameOf(wanted)} is now as it was in the other cluster${kept}`);
     hasChanged = true;
   }

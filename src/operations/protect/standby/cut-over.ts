@@ -22,7 +22,7 @@ import { nullIfMissing } from '../../base/reads.ts';
 import { type Acceptance, accepting } from '../../custody/risks.ts';
 import type { ProtectResult } from '../options.ts';
 import { protectPromoted, servingHook } from '../recover.ts';
-import { planRecovery, type ServingHook } from '../recovery-plan.ts';
+import { planRecovery, type RecoveryPlan, type ServingHook } from '../recovery-plan.ts';
 import { checkCanLeave, lastOf, type Subject, setOf, sourceStandbyObjects } from './cut-over-source.ts';
 import { jobAccessOf, standbyOf } from './find.ts';
 import { type HandedOver, handOver } from './hand-over.ts';
@@ -104,21 +104,19 @@ export async function cutOver(
       from.client.get<KubeObject>({ ...SECRETS, namespace }, secret).catch(nullIfMissing);
     const target: Site = { standby, store, keyFile, sourceSecret };
     const planned: Site = { standby: lastOf(objects), store, keyFile: sourceKey };
-    const prepare = async () => {
+    const planProtection = async (stored: StoredBackup): Promise<RecoveryPlan> => {
+      const { storageClass } = standby.spec;
+      const recovery = { backup: { store, name }, keyFile, sourceIsGone: true, storageClass };
+      return planRecovery(to, recovery, { stored, choice: {}, jobAccess: await jobAccessOf(to, standby) });
+    };
+    const prepare = async (): Promise<StoredBackup> => {
       const base = await baseOf(target);
       const stage = await checkDirection([from, planned], [to, target], base);
-      const found = { stored: base, choice: {}, jobAccess: await jobAccessOf(to, standby) };
-      const recovery = {
-        backup: { store, name },
-        keyFile,
-        sourceIsGone: true,
-        storageClass: standby.spec.storageClass,
-      };
-      const plan = await planRecovery(to, recovery, found);
+      await planProtection(base);
       if (stage === 'new' && options.dryRun) await checkCanLeave(from, await setOf(from, options));
-      return { base, plan };
+      return base;
     };
-    const { base, plan } = await prepare().catch(refused);
+    const base = await prepare().catch(refused);
     const result = { namespace, name, steps: STEPS, promoted: null, protection: null, warnings: from.warnings };
     if (options.dryRun) return result;
     if ((await options.confirm?.(STEPS)) === false) throw new OperationError('cancelled; nothing was changed');
@@ -128,12 +126,15 @@ export async function cutOver(
     const moved = await withStoreSession(to, target, locking, (session) =>
       handOver({ namespace, name, base, from, source, target: session, locking, onServing: servingHook(to, options) }),
     );
-    const protection = await protectPromoted(to, plan, target, { ...given, client: other.client }).catch(
-      failedTo(
-        to,
-        `${namespace}/${name} serves in the other cluster, but is not protected there. Run this command again`,
-      ),
-    );
+    // Only the end of the log has the schedule with its last edits.
+    const protection = await planProtection(base)
+      .then((plan) => protectPromoted(to, plan, target, { ...given, client: other.client }))
+      .catch(
+        failedTo(
+          to,
+          `${namespace}/${name} serves in the other cluster, but is not protected there. Run this command again`,
+        ),
+      );
     return { ...result, ...moved, protection };
   };
   const withKeys = (store: BackupStore): Promise<CutOverResult> =>
