@@ -8,6 +8,7 @@ import { nullIfMissing } from '../base/reads.ts';
 import { waitUntil } from '../changes/wait.ts';
 import { accepting } from '../custody/risks.ts';
 import { onlyClientsAffected } from '../policy/client-trouble.ts';
+import { relatedSets } from '../workload/database.ts';
 import { resourceOf } from '../workload/workload.ts';
 import type { Order, ProtectResult } from './options.ts';
 import { protect } from './protect.ts';
@@ -34,8 +35,13 @@ async function untilSettled(context: Context, { namespace, name, kind }: Order):
     const { spec, status } = await client.get({ ...resourceOf({ kind }), namespace }, name);
     if ((status?.readyReplicas ?? 0) < spec.replicas) return 'a member is not Ready';
     const policy = await client.get<DataPolicy>({ ...DATA_POLICIES, namespace }, name).catch(nullIfMissing);
+    // Replicas in another StatefulSet may have been waiting for the database, and start only after a back-off.
+    const related = kind === 'Deployment' ? [] : await relatedSets(context, namespace, name);
+    const starting = related.find((each) => (each.status?.readyReplicas ?? 0) < (each.spec.replicas ?? 1));
+    if (starting !== undefined) return `a member of sts/${starting.metadata.name} is not Ready`;
     const healthy = policy?.status?.conditions?.find(({ type }) => type === 'Healthy');
-    return healthy?.status === 'False' && !onlyClientsAffected(policy?.status) ? healthy.message : null;
+    const isUnsettled = healthy?.status === 'False' || (related.length > 0 && healthy?.status === 'Unknown');
+    return isUnsettled && !onlyClientsAffected(policy?.status) ? healthy.message : null;
   }).catch(() => context.signal.throwIfAborted());
 }
 
