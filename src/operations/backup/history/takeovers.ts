@@ -87,6 +87,12 @@ export function replacementOf(takeovers: readonly Takeover[], uid: string | unde
   return last?.from === uid ? last : undefined;
 }
 
+/** Whether the workload `uid` is `ancestor`, or has all of its data through promotions. */
+export function descendsFrom(takeovers: readonly Takeover[], uid: string, ancestor: string | undefined): boolean {
+  const parent = takeovers.find(({ by, fork }) => by === uid && fork !== undefined)?.fork?.uid;
+  return uid === ancestor || (parent !== undefined && descendsFrom(takeovers, parent, ancestor));
+}
+
 /** These workloads, and all that took over from them or lost to them. One of those may have no backup yet. */
 function withRelated(takeovers: readonly Takeover[], uids: readonly string[]): readonly string[] {
   const related = new Set(uids);

@@ -6,6 +6,7 @@ import { compareText } from '../../../base/json.ts';
 import { parseTime } from '../../../base/time.ts';
 import { isAfter, startOf } from '../../databases/log/span.ts';
 import { ENTRY, isReadable } from '../description.ts';
+import type { Takeover } from '../history/takeovers.ts';
 import { piecesIn } from '../log-pieces.ts';
 import { hasPassed } from '../retention.ts';
 import { ACCEPTED, DESCRIPTION, isOwnFile, type Listing } from '../stores/store.ts';
@@ -37,6 +38,8 @@ export interface RetentionFacts {
    * retention.
    */
   readonly listing: Listing;
+  /** Read only if the workload has a standby. */
+  readonly takeovers?: readonly Takeover[];
   /** Why `others` or `listing` may be incomplete. */
   readonly listingError: string | undefined;
   readonly isRestic: boolean;
@@ -230,7 +233,8 @@ const WITHOUT_LOG: readonly RetentionReason[] = ['Outdated', 'LastVerified', 'Fo
 const standbysOf = ({ taken, listing }: RetentionFacts) => standbyMarkersIn(listing, sourceOf(taken.backup));
 
 function unneededLog(facts: RetentionFacts, withoutLog: ReadonlySet<string>): readonly string[] {
-  const { taken, others, listing } = facts;
+  const { taken, others, listing, takeovers = [] } = facts;
+  const succession = { leader: taken.backup.spec.uid, takeovers };
   const standbys = standbysOf(facts).filter(({ expiresAt }) => expiresAt > agreedTime(facts));
   const isReplaced = (each: Candidate): boolean => withoutLog.has(nameOf(each));
   const needing = [taken, ...others].filter((each) => !isReplaced(each)).map(({ backup }) => backup);
@@ -239,7 +243,7 @@ function unneededLog(facts: RetentionFacts, withoutLog: ReadonlySet<string>): re
     const spans = needing.filter(({ spec }) => spec.uid === set.uid).flatMap(({ status }) => status.log ?? []);
     return piecesIn(listing, set)
       .filter((piece) => !spans.some((span) => span.database === piece.database && isAfter(piece, startOf(span))))
-      .filter((piece) => !standbys.some((marker) => isNeededBy(marker, piece, set.uid, taken.backup.spec.uid)))
+      .filter((piece) => !standbys.some((marker) => isNeededBy(marker, piece, set.uid, succession)))
       .map(({ name }) => name);
   });
 }

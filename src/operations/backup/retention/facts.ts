@@ -3,6 +3,7 @@ import type { KubeObject } from '../../../schema/object.ts';
 import type { Context } from '../../base/context.ts';
 import { hasItsSize, readBackups, workloadsIn } from '../catalog.ts';
 import type { Backup } from '../format.ts';
+import { takeoversIn } from '../history/takeovers.ts';
 import { logsOf } from '../log-pieces.ts';
 import type { BackupStore } from '../stores/store.ts';
 import type { Candidate, RetentionFacts } from './decide.ts';
@@ -39,6 +40,7 @@ export async function readFacts(
     if (backup.metadata.name !== metadata.name) others.push(await candidateOf(store, backup));
   const standbys = await store.list(standbyPrefixOf(sourceOf(taken.backup)));
   const listing = new Map([...log, ...entries, ...standbys, ...(await store.list(MARKER_PREFIX))]);
+  const takeovers = standbys.size > 0 ? await takeoversIn(store, spec.statefulSet) : [];
   const listingError = store.listingError?.() ?? errors[0];
-  return { taken, others, listing, listingError, isRestic: store.repository !== undefined, clusterTime };
+  return { taken, others, listing, takeovers, listingError, isRestic: store.repository !== undefined, clusterTime };
 }

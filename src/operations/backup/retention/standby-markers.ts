@@ -4,6 +4,7 @@
 import { isAfter, type LogPlace } from '../../databases/log/span.ts';
 import { unlessDenied } from '../access.ts';
 import type { Backup } from '../format.ts';
+import { descendsFrom, type Takeover } from '../history/takeovers.ts';
 import type { BackupStore, Listing } from '../stores/store.ts';
 
 export const MARKER_LIFETIME_MS = 24 * 3_600_000;
@@ -43,15 +44,18 @@ export function standbyMarkersIn(listing: Listing, source: Source): readonly Sta
 }
 
 /**
- * Whether a standby may need a piece of the workload `uid`. One that is still in another log may go on to that of the
- * `leader`, from its beginning.
+ * Whether a standby may need a piece of the workload `uid`. One that is still in another log may go on through those of
+ * all later leaders, each from its beginning.
  */
-export const isNeededBy = (
+export function isNeededBy(
   marker: StandbyMarker,
   piece: LogPlace,
   uid: string | undefined,
-  leader: string | undefined,
-) => (marker.uid === uid ? !isAfter(marker, piece) : uid === leader);
+  { leader, takeovers }: { readonly leader: string | undefined; readonly takeovers: readonly Takeover[] },
+): boolean {
+  if (marker.uid === uid) return !isAfter(marker, piece);
+  return uid === leader || descendsFrom(takeovers, uid ?? '', marker.uid);
+}
 
 /** Until when a standby is known to follow this source, in ms. 0 if there has been none. */
 export async function followedUntil(store: BackupStore, source: Source): Promise<number> {

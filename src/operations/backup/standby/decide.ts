@@ -5,9 +5,10 @@ import { listed } from '../../base/text.ts';
 import { follows } from '../../databases/log/span.ts';
 import type { Backup } from '../format.ts';
 import type { Takeover } from '../history/takeovers.ts';
+import { descendsFrom } from '../history/takeovers.ts';
 import { isLater } from '../history/windows.ts';
 import type { Copy, Obstacle } from './record.ts';
-import { descendsFrom, type Route } from './route.ts';
+import type { Route } from './route.ts';
 
 /** A backup may be this far ahead of the log before the log counts as broken. */
 const SHIPPING_MS = 150_000;

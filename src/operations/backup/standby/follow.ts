@@ -16,14 +16,13 @@ import { LockTaken } from '../../custody/journal.ts';
 import { liveVersionOf, nameOf, typed } from '../../workload/objects.ts';
 import { isWorkload } from '../../workload/workload.ts';
 import { clusterOf } from '../history/lineage.ts';
-import { replacementOf, takeoversIn } from '../history/takeovers.ts';
+import { descendsFrom, replacementOf, takeoversIn } from '../history/takeovers.ts';
 import type { StoredBackup } from '../stored.ts';
 import { type BackupStore, openStore } from '../stores/index.ts';
 import { catchUp } from './catch-up.ts';
 import { settleDeparture } from './depart.ts';
 import { claimedPromotion } from './promote.ts';
 import { readRecord } from './record.ts';
-import { descendsFrom } from './route.ts';
 import { baseOf } from './run.ts';
 import { type Site, type StoreSession, withStoreSession } from './session.ts';
 

@@ -124,9 +124,3 @@ export async function routeFrom(
     from = next;
   }
 }
-
-/** Whether the workload `uid` is `ancestor`, or has all of its data through promotions. */
-export function descendsFrom(takeovers: readonly Takeover[], uid: string, ancestor: string | undefined): boolean {
-  const parent = takeovers.find(({ by, fork }) => by === uid && fork !== undefined)?.fork?.uid;
-  return uid === ancestor || (parent !== undefined && descendsFrom(takeovers, parent, ancestor));
-}
