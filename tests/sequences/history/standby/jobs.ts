@@ -6,7 +6,7 @@ import { NeedsBackup } from '../../../../src/operations/databases/log/method.ts'
 import * as perdure from '../../../../src/operations/index.ts';
 import { NAMESPACE as namespace } from '../../database.ts';
 import { loadLog, replay } from '../model.ts';
-import { textOf } from '../store.ts';
+import { namesIn, textOf } from '../store.ts';
 import { runCommand } from './command.ts';
 
 export const SUBJECT = { namespace, name: 'db' };
@@ -47,8 +47,13 @@ async function runTask(sequence, cluster, step, operation, more = {}) {
   return outcome;
 }
 
+export const hasPiece = ({ store, workload }) => namesIn(store, /^log\./).some((name) => name.includes(workload));
+
 export async function backUp(sequence, cluster, step = { command: 'backup' }, keep = 2) {
   const began = sequence.clock.now();
+  // Without a piece to continue, the log begins again at this backup, and so does not reach a standby at an earlier one.
+  if (cluster === sequence.leader && !hasPiece(sequence))
+    for (const each of sequence.clusters) each.fitSince = undefined;
   const rules = { owner: 'schedule/db', keep, withSecrets: true };
   const outcome = await runTask(sequence, cluster, step, perdure.backup, rules);
   if (cluster === sequence.leader) sequence.backedUpAt = began;

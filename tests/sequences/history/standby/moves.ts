@@ -6,7 +6,7 @@ import { createStandby } from '../../../../src/operations/protect/standby/create
 import { cutOver } from '../../../../src/operations/protect/standby/cut-over.ts';
 import { namesIn } from '../store.ts';
 import { runCommand } from './command.ts';
-import { backUp, follow, isFit, SUBJECT, shipLog } from './jobs.ts';
+import { backUp, follow, hasPiece, isFit, SUBJECT, shipLog } from './jobs.ts';
 import { ADDRESS } from './store.ts';
 
 /** Here `recover` and `cutOver` have shipped the new leader's log once, and would go on to run `protect`. */
@@ -91,10 +91,7 @@ async function besideSchedule(sequence, source, running) {
 }
 
 /** Without this evidence a source's silence proves nothing, and the manual requires `--source-is-gone`. */
-function showsShipping({ store, workload, backedUpAt, shipped }) {
-  const hasPiece = namesIn(store, /^log\./).some((name) => name.includes(workload));
-  return hasPiece && backedUpAt - shipped.time < OVERDUE_MS;
-}
+const showsShipping = (sequence) => hasPiece(sequence) && sequence.backedUpAt - sequence.shipped.time < OVERDUE_MS;
 
 /** Promotes the standbys in `targets` at about the same time. */
 export async function promote(sequence, targets, step) {
