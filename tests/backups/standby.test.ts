@@ -151,6 +151,17 @@ describe.skipIf(!canRun)('a standby in another cluster', () => {
           if (settings) expect(await pair.sql(to, settings.read)).toBe(settings.expected(from));
         });
 
+      step('is refused while the other cluster has a NetworkPolicy that was deleted here', async () => {
+        await pair.kube('prod').apply({ ...policyFor(9), metadata: { name: 'other' } });
+        await pair.kube('prod').ok(['delete', 'networkpolicy', 'db']);
+        const began = Date.now();
+        await expect(pair.run('prod', ...pair.switchover('dr'))).rejects.toThrow(
+          /NetworkPolicy db .*--accept open-network/,
+        );
+        expect(pair.since(began).sides).toEqual(['prod']);
+        await pair.kube('prod').apply(policyFor(3));
+      });
+
       step('follows on the old volumes', async () => {
         const before = await volumes();
         await pair.untilCaughtUp('dr');

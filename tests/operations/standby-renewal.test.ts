@@ -2,7 +2,7 @@
 
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { withSchedules } from '../../src/operations/backup/saved-schedules.ts';
-import { renewAccess } from '../../src/operations/backup/standby/renew.ts';
+import { checkNoRevokedPolicy, renewAccess } from '../../src/operations/backup/standby/renew.ts';
 import { BACKUP_SCHEDULES } from '../../src/operations/base/backup-schedule.ts';
 import { contextOf, pause } from '../../src/operations/base/context.ts';
 import { HELD_AT_ANNOTATION, HELD_CLASS } from '../../src/operations/base/standby.ts';
@@ -22,7 +22,7 @@ const policy = (port: number) => ({
   apiVersion: 'networking.k8s.io/v1',
   kind: 'NetworkPolicy',
   metadata: { name: 'db' },
-  spec: { podSelector: {}, policyTypes: ['Ingress'], ingress: [{ ports: [{ port, protocol: 'TCP' }] }] },
+  spec: { podSelector: set.spec.selector, policyTypes: ['Ingress'], ingress: [{ ports: [{ port, protocol: 'TCP' }] }] },
 });
 const schedule = (store: string, count: number) => ({
   apiVersion: 'perdure.dev/v1alpha1',
@@ -87,9 +87,21 @@ it('leaves a Secret that the user has changed since', async () => {
   expect(await passwords()).toEqual(['mine']);
 });
 
-it("gives its schedule the leader's retention, but not its store", async () => {
+it("gives its schedule the leader's retention, but not its store, even if it was edited", async () => {
   const schedules = { ...BACKUP_SCHEDULES, namespace };
-  await cluster.client.patch(schedules, 'db', 'merge', { status: { observedGeneration: 7 } }, 'status');
+  await cluster.client.patch(schedules, 'db', 'merge', { spec: { suspend: true } });
   await renew('first', 1, [withSchedules(set, [schedule('s3://there', 90)])]);
   expect((await list(BACKUP_SCHEDULES))[0].spec).toMatchObject({ store: 's3://here', retention: { count: 90 } });
+});
+
+it('refuses a NetworkPolicy that the leader no longer has, unless the leader admits all clients', async () => {
+  const check = (manifests: object[]) =>
+    cluster.operate((context) =>
+      checkNoRevokedPolicy({ context: contextOf(context), namespace }, { target: { set }, stored: { manifests } }),
+    );
+  await expect(check([{ ...policy(2), metadata: { name: 'other' } }])).rejects.toThrow(
+    /NetworkPolicy db .*open-network/,
+  );
+  await check([policy(2)]);
+  await check([]);
 });

@@ -3,7 +3,7 @@ import { labelSelectorMatcher } from '../../schema/selectors.ts';
 
 const FIELDS = { Ingress: 'ingress', Egress: 'egress' } as const;
 
-const selectsAll = ({ spec }: KubeObject): boolean => labelSelectorMatcher(spec.podSelector).matches({});
+export const selectsAll = ({ spec }: KubeObject): boolean => labelSelectorMatcher(spec.podSelector).matches({});
 
 const PREFIX = 'perdure-namespace-';
 

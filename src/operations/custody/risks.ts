@@ -101,7 +101,7 @@ export const RISKS = {
   },
   'open-network': {
     harm: 'A restored or migrated database is reachable by clients that could not reach its source, or can connect to what its source uses.',
-    commands: '`restore`, `migrate`',
+    commands: '`restore`, `migrate`, `switchover --to-context`',
   },
   'other-data': {
     harm: 'A restore may give you older, fewer or other data than you asked for.',
@@ -116,8 +116,8 @@ export const RISKS = {
     commands: '`backup`, `protect`, `upgrade`, `migrate`',
   },
   'changed-settings': {
-    harm: 'The new server has other settings that change the results of queries, such as the time zone.',
-    commands: '`migrate`',
+    harm: 'The new server has other settings that change the results of queries, such as the time zone. A promoted standby may have older configuration files, including its rules of access.',
+    commands: '`migrate`, `restore --protect`',
   },
 } as const satisfies Readonly<Record<string, Risk>>;
 

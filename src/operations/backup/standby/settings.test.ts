@@ -3,9 +3,10 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
+import { MemoryBackupStore } from '../../../simulator/backup/memory-store.ts';
 import { contextOf } from '../../base/context.ts';
 import { markerName } from '../retention/standby-markers.ts';
-import { settingsForStandby } from './settings.ts';
+import { lacksSettings, settingsForStandby } from './settings.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'perdure-settings-'));
 const file = join(directory, 'postgresql.auto.conf');
@@ -37,4 +38,37 @@ it('keeps a password out of an unencrypted piece, unless that is accepted', asyn
   });
   expect((await shipped(WITH_PASSWORD, { accepted: ['stored-passwords'] })).text).toBe(WITH_PASSWORD);
   expect((await shipped(WITH_PASSWORD, { recipients: [] })).text).toBe(WITH_PASSWORD);
+});
+
+it.for([
+  [[false, true], false],
+  [[true, false], false],
+  [[true, false, false], true],
+  [[false], true],
+] as const)('finds a log whose pieces have the files as in %j to lack them: %s', async ([haveFiles, lacks]) => {
+  const store = new MemoryBackupStore();
+  const file = { file: 'data.file.settings', bytes: 1, sha256: '0'.repeat(64) };
+  const pieces = haveFiles.map((hasFiles, index) => {
+    const name = `log.db.u.d.1-${index + 1}-0000`;
+    const log = {
+      database: 'd',
+      term: 1,
+      fromTerm: 1,
+      from: index,
+      to: index + 1,
+      marked: index + 1,
+      at: '2026-01-01T00:00:00Z',
+    };
+    const backup = {
+      apiVersion: 'perdure.dev/v1alpha1',
+      kind: 'Backup',
+      metadata: { name, namespace: 'shop' },
+      spec: { statefulSet: 'db', uid: 'u', profile: 'postgresql', formatVersion: 2 },
+      status: { bytes: 1, sha256: file.sha256, holdsUntil: log.at, log, ...(hasFiles && { settings: file }) },
+    };
+    store.files.set(`${name}/backup.yaml`, Buffer.from(JSON.stringify(backup)));
+    return { backup };
+  });
+  const target = { commands: { log: { settings: {} } } };
+  expect(await lacksSettings({ stored: { store }, target, pieces })).toBe(lacks);
 });

@@ -4,6 +4,8 @@
 import { type Context, failedTo } from '../../base/context.ts';
 import type { SettingsFiles } from '../../databases/log-driver.ts';
 import type { Member } from '../../workload/transfer/member.ts';
+import { describedIn } from '../description.ts';
+import { piecesOfLog } from '../log-pieces.ts';
 import { loaderOf, locationsOf } from '../restore/load.ts';
 import type { DatabaseRun } from '../restore/run.ts';
 import { followedUntil } from '../retention/standby-markers.ts';
@@ -52,4 +54,17 @@ export async function takeSettings(run: DatabaseRun, pieces: readonly StoredBack
   await loaderOf(run)
     .run(command, locationsOf(run), { input: piece.data(piece.backup.status.settings) })
     .catch(failedTo(run.context, 'the configuration files could not be written'));
+}
+
+/**
+ * Whether the log has stopped carrying the configuration files. The piece before the last counts too, because one that is
+ * read from stopped volumes has none.
+ */
+export async function lacksSettings({ stored, target, pieces }: Pick<DatabaseRun, 'stored' | 'target' | 'pieces'>) {
+  const last = pieces.at(-1)?.backup;
+  if (target.commands.log?.settings === undefined || last === undefined) return false;
+  if (last.status.settings !== undefined || last.status.opensLog) return false;
+  const names = (await piecesOfLog(stored.store, last)).map(({ name }) => name);
+  const previous = names[names.indexOf(last.metadata.name) - 1];
+  return previous === undefined || (await describedIn(stored.store, previous)).status.settings === undefined;
 }

@@ -1,6 +1,6 @@
 # shellcheck shell=sh
-# Prints the files below $2, down to the depth $3, in which a server has stored a password. It runs as the user that copies the files, so what
-# it may not read is not copied either. Any other failure fails the search.
+# Prints the files below $2, down to the depth $3, in which a server has stored a password. It runs as the user that
+# copies the files, so what it may not read is not copied either. Any other failure fails the search.
 cd "$2" && command -v find >/dev/null || exit
 has_password() {
   case $1 in

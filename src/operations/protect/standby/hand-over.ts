@@ -9,6 +9,7 @@ import { comeBack, depart, finishHold, settleDeparture } from '../../backup/stan
 import { occupantOf } from '../../backup/standby/follow.ts';
 import { claimedPromotion, claimLead, putIntoService } from '../../backup/standby/promote.ts';
 import { isDeparting, type Position, readRecord } from '../../backup/standby/record.ts';
+import { checkNoRevokedPolicy } from '../../backup/standby/renew.ts';
 import { positionOf } from '../../backup/standby/route.ts';
 import { type Locking, type Site, type StoreSession, withStoreSession } from '../../backup/standby/session.ts';
 import type { StoredBackup } from '../../backup/stored.ts';
@@ -79,6 +80,7 @@ async function approach(order: HandOver) {
     const standing = await catchUpTo(order, positionOf(last), how);
     if (reading !== undefined) await checkAudit(target, standing, reading);
     if (round === 1) await checkAccepted(target.context, standing.planned.target);
+    if (round === 1) await checkNoRevokedPolicy(target, standing.planned);
     tookMs = clock.monotonic() - began;
     const hasSettings = shipsSettings(standing);
     if (!hasSettings && round === MOST_ROUNDS) throw new OperationError(NO_SETTINGS);

@@ -12,8 +12,10 @@ import { occupantOf } from '../../backup/standby/follow.ts';
 import { claimedPromotion, claimLead, putIntoService } from '../../backup/standby/promote.ts';
 import { readRecord } from '../../backup/standby/record.ts';
 import { rehearse } from '../../backup/standby/rehearse.ts';
+import { checkNoRevokedPolicy } from '../../backup/standby/renew.ts';
 import { baseOf } from '../../backup/standby/run.ts';
 import { type Site, type StoreSession, withStoreSession } from '../../backup/standby/session.ts';
+import { lacksSettings } from '../../backup/standby/settings.ts';
 import type { StoredBackup } from '../../backup/stored.ts';
 import { checkNoVolatileRows } from '../../backup/volatile-rows.ts';
 import {
@@ -117,13 +119,25 @@ async function checkedStanding(session: StoreSession, base: StoredBackup): Promi
   return standing;
 }
 
+const isNoticedBy = ({ standby }: Site, time: number): boolean =>
+  time - parseTime(standby.metadata.creationTimestamp) > NOTICED_MS;
+
+/** A new standby has the files of its backup, as any restore would. */
+async function checkSettings(session: StoreSession, { copy, planned }: Standing): Promise<void> {
+  if (isNoticedBy(session, parseTime(copy.position.holdsUntil)) && (await lacksSettings(planned)))
+    refuseUnlessAccepted(
+      session.context,
+      'changed-settings',
+      'the end of the log lacks the configuration files, so the database may start with older settings and rules of access',
+    );
+}
+
 /** Returns the standby as it is once its source has been silent for long enough. */
 async function afterSilence(session: StoreSession, { base }: Found, first: Standing, { silence }: RecoveryPlan) {
-  const { context, standby } = session;
+  const { context } = session;
   if (silence === undefined || silence.deadline === 0) return first;
   const time = Math.max(silence.before.time, parseTime(first.copy.position.holdsUntil));
-  const isNoticed = time - parseTime(standby.metadata.creationTimestamp) > NOTICED_MS;
-  const deadline = isNoticed ? time + SILENCE_MS : Math.max(silence.deadline, time + SILENCE_MS);
+  const deadline = isNoticedBy(session, time) ? time + SILENCE_MS : Math.max(silence.deadline, time + SILENCE_MS);
   await confirmSilence(context, base, { ...silence.before, time }, deadline, { isServing: false });
   const standing = await checkedStanding(session, base);
   if (standing.copy.position.entry === first.copy.position.entry) return standing;
@@ -141,6 +155,8 @@ async function claim(session: StoreSession, found: Found, plan: RecoveryPlan): P
   checkNoVolatileRows(context, base.backup, true);
   const first = await checkedStanding(session, base);
   await checkAccepted(context, first.planned.target);
+  await checkNoRevokedPolicy(session, first.planned);
+  await checkSettings(session, first);
   const standing = await afterSilence(session, found, first, plan);
   await claimLead(session, base, standing, { since: generationOf(standing.takeovers) });
 }
