@@ -1,8 +1,9 @@
-import type { KubeObject } from '../../schema/object.ts';
 import { type Context, OperationError } from '../base/context.ts';
 import type { StatefulSet } from '../base/observed.ts';
 import { lastingUid } from '../base/set-identity.ts';
+import { isRecreatedDuringHold } from '../custody/hold.ts';
 import type { Acceptance } from '../custody/risks.ts';
+import { setsIn } from '../custody/volume-sets/store.ts';
 import type { BackupMethod, LeaderCopy } from '../databases/backup-method.ts';
 import { backupMethodOf, type MethodChoice } from '../databases/backup-methods.ts';
 import type { DataProfile } from '../members/index.ts';
@@ -56,9 +57,16 @@ export async function openDestination({ store: given, keyFile, compress }: Desti
   return { store, recipients, compression, prefersZstd: compression === 'gzip' && compress === undefined };
 }
 
+/** @throws OperationError if the workload's identity is about to change */
 export async function readWorkload(context: Context, { namespace, name, kind }: SourceOptions): Promise<Workload> {
-  const set = await context.client.get<KubeObject>({ ...resourceOf({ kind }), namespace }, name);
-  return workloadOf(context, set as unknown as StatefulSet);
+  // These are read first, because the end of a swap replaces the workload. A backup does not depend on access to them.
+  const sets = await setsIn(context, namespace).catch(() => []);
+  const set = await context.client.get<StatefulSet>({ ...resourceOf({ kind }), namespace }, name);
+  if (isRecreatedDuringHold(sets, set))
+    throw new OperationError(
+      `sts/${name} was recreated while it was being stopped for another cluster. The operator replaces it shortly. Without the operator, run the cut-over again`,
+    );
+  return workloadOf(context, set);
 }
 
 /** @throws OperationError */

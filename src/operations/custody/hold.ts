@@ -19,7 +19,14 @@ import { returnReplicaSets, stopReplicaSets } from './swap/replica-sets.ts';
 import { stopLimitMs } from './swap/stop.ts';
 import { newSetId } from './swap/swap.ts';
 import { useSet } from './swap/use-set.ts';
-import { NO_BACKUPS, unfinishedSwap, type WholeSet, type WorkloadSet } from './volume-sets/set.ts';
+import {
+  NO_BACKUPS,
+  sidesOf,
+  unfinishedSwap,
+  type VolumeSet,
+  type WholeSet,
+  type WorkloadSet,
+} from './volume-sets/set.ts';
 import { createSet, forgetSet, setsIn } from './volume-sets/store.ts';
 
 const PLACEHOLDERS = 'placeholders, because the database leads in another cluster';
@@ -124,6 +131,18 @@ export async function hold(context: Context, set: StatefulSet, reason: string): 
   throw new OperationError(
     `another client keeps creating the claims of sts/${nameOf(set)}. Suspend it, and run the command again`,
   );
+}
+
+/**
+ * Whether another client has recreated this StatefulSet while it was being held, or put back. It is about to be replaced,
+ * so a backup under its UID would begin a history that nothing continues.
+ */
+export function isRecreatedDuringHold(sets: readonly VolumeSet[], set: StatefulSet): boolean {
+  const { uid } = set.metadata;
+  const sides = sidesOf(unfinishedSwap(sets, nameOf(set)));
+  const isOriginal = sides.some((side) => side.reason !== PLACEHOLDERS && side.workloadUid === uid);
+  const hasIdentity = isOriginal || lastingUid(set) !== uid;
+  return sides.some(({ reason }) => reason === PLACEHOLDERS) && !hasIdentity;
 }
 
 /** Gives a StatefulSet the UID under which its backups and its log are stored. */

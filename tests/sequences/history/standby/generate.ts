@@ -79,11 +79,20 @@ export function generateStandbys(seed) {
   return { seed, setup, steps: Array.from({ length: 2 + below(3) }, () => oneOf(episodes)()).flat() };
 }
 
-export const KILLED_CUT_OVERS = ['rerun', 'operator', 'promote'].flatMap((next) =>
+/** With the pick 3, a sync and a run of the schedule come first. */
+const AFTER_KILLS = [
+  { next: 'rerun', pick: 1 },
+  { next: 'operator', pick: 1 },
+  { next: 'promote', pick: 1 },
+  { next: 'rerun', pick: 3 },
+  { next: 'operator', pick: 3 },
+];
+
+export const KILLED_CUT_OVERS = AFTER_KILLS.flatMap(({ next, pick }) =>
   Array.from({ length: WRITES['cut-over'][0] }, (_, index) => ({
-    title: `a cut-over is killed after write ${index + 1}, and then: ${next}`,
+    title: `a cut-over is killed after write ${index + 1}, and then: ${pick === 3 ? 'sync, ' : ''}${next}`,
     seed: 1,
     setup: { engine: 'postgresql', replicas: 1, hasLog: true, hasStandby: true, hasPolicy: true },
-    steps: [{ command: 'cut-over', pick: 1, fault: { kind: 'kill', at: index + 1 }, next }],
+    steps: [{ command: 'cut-over', pick, fault: { kind: 'kill', at: index + 1 }, next }],
   })),
 );

@@ -1,4 +1,6 @@
 // The commands that create a standby or move the lead, and what must hold after each.
+import { backupsIn } from '../../../../src/operations/backup/catalog.ts';
+import { byHistory } from '../../../../src/operations/backup/history/histories.ts';
 import { followStandby } from '../../../../src/operations/backup/standby/follow.ts';
 import { STANDBYS } from '../../../../src/operations/base/standby.ts';
 import { recover } from '../../../../src/operations/protect/recover.ts';
@@ -17,6 +19,8 @@ const RIVALRY_MS = 15 * 60_000;
 const HEAD_STARTS_MS = [0, 0, 0, 10, 100, 1000, 4000];
 const START_MS = 60_000;
 const OVERDUE_MS = 100_000;
+const UNNOTICED_MS = 8000;
+const APPLIES_CHART = 1;
 
 export async function addStandby(sequence, cluster) {
   const { keyFile } = cluster;
@@ -164,6 +168,17 @@ function settles(promise) {
   return () => hasSettled;
 }
 
+/** Before anyone notices that a cut-over has died, a GitOps controller applies the chart, and the schedule runs. */
+async function syncAndShip(sequence, source) {
+  const histories = async () => byHistory((await backupsIn(sequence.store)).map(({ backup }) => backup)).length;
+  // A database that has no backup yet rightly begins a history.
+  const hasLog = hasPiece(sequence);
+  const before = await histories();
+  await sequence.syncIn(source, APPLIES_CHART);
+  if (await source.until(() => source.database.takesWrites, UNNOTICED_MS)) await shipLog(sequence, source);
+  if (hasLog) sequence.oracle.keptHistory({ before, after: await histories() });
+}
+
 /** After a fault, `step.next` is what happens first: a rerun, the operators, or a promotion beside the source's Job. */
 export async function cutOverTo(sequence, target, step) {
   const { leader: source, oracle, clients, setup } = sequence;
@@ -189,6 +204,7 @@ export async function cutOverTo(sequence, target, step) {
   let last = first;
   if (first.hasStruck) target.fitSince = undefined;
   if (first.hasStruck && (first.status !== 'completed' || step.fault.kind !== 'sync')) {
+    if (step.fault.kind === 'kill' && pick % 3 === 0) await syncAndShip(sequence, source);
     if (next === 'promote') {
       await source.pass(LOCK_MS);
       const race = async () => {

@@ -30,6 +30,11 @@ export class StandbyOracle extends Oracle {
     if (lost.length > 0) this.fail('cut-over-loss', `a cut-over has lost the acknowledged writes ${tail(lost)}`);
   }
 
+  /** The store has listed so many histories before and after a run of the schedule during a cut-over. */
+  keptHistory({ before, after }) {
+    if (after > before) this.fail('wrong-history', 'the database has a second history since its cut-over began');
+  }
+
   /** A command has reported that this cluster leads. */
   leads(command, name, { takesWrites, password, secret }) {
     if (!takesWrites) this.fail('false-success', `${command} succeeded, but ${name} takes no writes`);
