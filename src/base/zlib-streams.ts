@@ -1,6 +1,40 @@
 import { Readable } from 'node:stream';
+import { promisify } from 'node:util';
 import * as zlib from 'node:zlib';
-import { zstdFrames } from './zstd-frames.ts';
+import { overlapped } from './promises.ts';
+import { type Frame, zstdFrames } from './zstd-frames.ts';
+
+/** How many blocks are worked on in parallel. One thread of Node.js's pool is left free for files and DNS. */
+export const BLOCKS_AT_ONCE = 3;
+/** A zstd frame with at most this much content is decoded in one call, and so beside others. */
+export const FRAME_BYTES = 4 * 1024 * 1024;
+
+type Codec = (input: Buffer, options: object, done: (error: Error | null, output: Buffer) => void) => void;
+
+interface Zstd {
+  readonly zstdCompress: Codec;
+  readonly zstdDecompress: Codec;
+  createZstdDecompress(options: object): NodeJS.ReadWriteStream;
+}
+
+const zstd = zlib as unknown as Zstd;
+const [ZSTD_LEVEL, ZSTD_CHECKSUM] = [100, 201];
+
+/** Node.js has zstd since 22.15. */
+export const hasBuiltInZstd: boolean = 'zstdCompress' in zlib;
+
+/** A buffer of this size takes all the output for a block, whether that is compressed or decompressed. */
+const roomFor = (bytes: number): number => bytes + (bytes >> 7) + 1024;
+
+/** Compresses a block as one frame, with its size and a checksum. */
+export function zstdFrame(block: Buffer, level: number): Promise<Buffer> {
+  const params = { [ZSTD_LEVEL]: level, [ZSTD_CHECKSUM]: 1 };
+  return promisify(zstd.zstdCompress)(block, {
+    params,
+    pledgedSrcSize: block.length,
+    chunkSize: roomFor(block.length),
+  });
+}
 
 export async function* through(
   source: AsyncIterable<Buffer>,
@@ -15,16 +49,46 @@ export async function* through(
   }
 }
 
-/**
- * Decompresses zstd with the decoder built into Node.js, or with the fzstd package if this Node.js version has none. In
- * Node.js 22 and 24, the built-in decoder stops after the first frame, so each frame gets a new decoder.
- */
-export async function* unzstd(source: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
-  const { createZstdDecompress } = zlib as { createZstdDecompress?: (options: object) => NodeJS.ReadWriteStream };
-  if (createZstdDecompress !== undefined) {
-    for await (const frame of zstdFrames(source)) yield* through(frame, createZstdDecompress({ chunkSize: 1 << 20 }));
-    return;
+async function gather({ chunks }: Frame): Promise<Buffer> {
+  const all: Buffer[] = [];
+  let bytes = 0;
+  for await (const chunk of chunks) {
+    bytes += chunk.length;
+    if (bytes > 8 * FRAME_BYTES) throw new Error('the zstd stream is corrupt: a frame is longer than its header says');
+    all.push(chunk);
   }
+  return Buffer.concat(all);
+}
+
+/** The built-in decoder of Node.js 22 and 24 stops after the first frame, so each frame gets a new one. */
+async function* decodeFrames(source: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+  const frames = zstdFrames(source);
+  let large: Frame | undefined;
+  async function* untilLarge(): AsyncGenerator<readonly [Buffer, number]> {
+    for (large = undefined; large === undefined; ) {
+      const { done, value: frame } = await frames.next();
+      if (done) return;
+      const { contentBytes = Number.POSITIVE_INFINITY } = frame;
+      if (contentBytes > FRAME_BYTES) large = frame;
+      else yield [await gather(frame), roomFor(contentBytes)];
+    }
+  }
+  const decode = ([frame, room]: readonly [Buffer, number]): Promise<Buffer> =>
+    promisify(zstd.zstdDecompress)(frame, { chunkSize: room, maxOutputLength: room });
+  try {
+    for (;;) {
+      yield* overlapped(untilLarge(), BLOCKS_AT_ONCE, decode);
+      if (large === undefined) return;
+      yield* through(large.chunks, zstd.createZstdDecompress({ chunkSize: 1 << 20 }));
+    }
+  } finally {
+    await frames.return(undefined);
+  }
+}
+
+/** Decompresses zstd with the decoder built into Node.js, or with the fzstd package if this Node.js version has none. */
+export async function* unzstd(source: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+  if (hasBuiltInZstd) return yield* decodeFrames(source);
   const { Decompress } = await import('fzstd');
   const ready: Buffer[] = [];
   const stream = new Decompress((chunk) => {

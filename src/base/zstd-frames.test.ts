@@ -17,7 +17,7 @@ const inPieces = (bytes: Buffer, size: number): AsyncIterable<Buffer> =>
 
 async function split(source: AsyncIterable<Buffer>): Promise<Buffer[]> {
   const frames: Buffer[] = [];
-  for await (const frame of zstdFrames(source)) frames.push(await buffer(frame));
+  for await (const { chunks } of zstdFrames(source)) frames.push(await buffer(chunks));
   return frames;
 }
 

@@ -48,18 +48,17 @@ const RUN_LENGTH_BLOCK = 1;
 /** Each chunk costs the decoder a trip through the thread pool, so blocks are passed on in batches. */
 const BATCH_BYTES = 1024 * 1024;
 
-/**
- * Yields the chunks of one zstd frame, starting with the magic number. The checksum is yielded in the same chunk as the
- * last block, because a decoder may stop reading after that block.
- */
-async function* frame(magic: Buffer, bytes: Bytes): AsyncGenerator<Buffer> {
-  const descriptor = await bytes.take(1);
-  const flags = descriptor.readUInt8(0);
-  const isSingleSegment = (flags & 0x20) !== 0;
-  const sizeBytes = [isSingleSegment ? 1 : 0, 2, 4, 8][flags >> 6]!;
-  const dictionaryBytes = [0, 1, 2, 4][flags & 3]!;
-  const checksumBytes = flags & 4;
-  yield Buffer.concat([magic, descriptor, await bytes.take((isSingleSegment ? 0 : 1) + dictionaryBytes + sizeBytes)]);
+export interface Frame {
+  /** The size of its content, if the header states that. */
+  readonly contentBytes: number | undefined;
+  /** The whole frame, starting with the magic number. */
+  readonly chunks: AsyncIterable<Buffer>;
+}
+
+/** The checksum is yielded in the same chunk as the last block, because a decoder may stop reading after that block. */
+async function* chunksOf(header: Buffer, bytes: Bytes): AsyncGenerator<Buffer> {
+  const checksumBytes = hasZstdChecksum(header) ? 4 : 0;
+  yield header;
   const batch: Buffer[] = [];
   for (let isLast = false, batched = 0; !isLast; ) {
     const head = await bytes.take(3);
@@ -75,11 +74,27 @@ async function* frame(magic: Buffer, bytes: Bytes): AsyncGenerator<Buffer> {
   }
 }
 
+function contentSizeIn(field: Buffer): number | undefined {
+  if (field.length === 0) return undefined;
+  if (field.length === 8) return Number(field.readBigUInt64LE());
+  return field.readUIntLE(0, field.length) + (field.length === 2 ? 256 : 0);
+}
+
+async function frame(magic: Buffer, bytes: Bytes): Promise<Frame> {
+  const descriptor = await bytes.take(1);
+  const flags = descriptor.readUInt8(0);
+  const isSingleSegment = (flags & 0x20) !== 0;
+  const windowAndDictionary = await bytes.take((isSingleSegment ? 0 : 1) + [0, 1, 2, 4][flags & 3]!);
+  const size = await bytes.take([isSingleSegment ? 1 : 0, 2, 4, 8][flags >> 6]!);
+  const header = Buffer.concat([magic, descriptor, windowAndDictionary, size]);
+  return { contentBytes: contentSizeIn(size), chunks: chunksOf(header, bytes) };
+}
+
 /**
  * Yields the frames of a stream, except skippable ones. Read each frame fully before requesting the next. Throws if the
  * stream ends inside a frame or contains data that is not a frame.
  */
-export async function* zstdFrames(source: AsyncIterable<Buffer>): AsyncGenerator<AsyncIterable<Buffer>> {
+export async function* zstdFrames(source: AsyncIterable<Buffer>): AsyncGenerator<Frame> {
   const iterator = source[Symbol.asyncIterator]();
   const bytes = new Bytes(iterator);
   try {
@@ -87,7 +102,7 @@ export async function* zstdFrames(source: AsyncIterable<Buffer>): AsyncGenerator
       const magic = await bytes.take(4);
       if (!isZstdMagic(magic.readUInt32LE(0)))
         throw new Error('the zstd stream is corrupt: a frame has no magic number');
-      if (magic.readUInt32LE(0) === FRAME) yield frame(magic, bytes);
+      if (magic.readUInt32LE(0) === FRAME) yield await frame(magic, bytes);
       else for await (const _ of bytes.pieces((await bytes.take(4)).readUInt32LE(0)));
     }
   } finally {

@@ -4,6 +4,8 @@ import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import * as zlib from 'node:zlib';
 import { expect, it } from 'vitest';
+import { FRAME_BYTES } from '../../base/zlib-streams.ts';
+import { zstdFrames } from '../../base/zstd-frames.ts';
 import { chooseCompression, compressed, decompressed, rawZstdFrame } from './compression.ts';
 
 const noise = createHash('shake128', { outputLength: 1_100_000 }).digest();
@@ -25,6 +27,24 @@ it.skipIf(!hasZstd)('reads zstd on every Node.js', async () => {
 
 it.skipIf(!hasZstd || !('createZstdCompress' in zlib))('writes zstd that zstd reads', async () => {
   expect(run('zstd', ['-dc'], await buffer(compressed(stream(content), 'zstd'))).equals(content)).toBe(true);
+});
+
+it.skipIf(!hasZstd || !('createZstdCompress' in zlib))('writes zstd in frames that detect damage', async () => {
+  const packed = await buffer(compressed(stream(content), 'zstd'));
+  const sizes = [];
+  for await (const { contentBytes, chunks } of zstdFrames(stream(packed)))
+    sizes.push(await buffer(chunks).then(() => contentBytes));
+  expect(sizes).toEqual([FRAME_BYTES, content.length - FRAME_BYTES]);
+  packed[packed.length - 1000] ^= 1;
+  await expect(buffer(decompressed(stream(packed), 'zstd'))).rejects.toThrow(/checksum/);
+});
+
+it.skipIf(!hasZstd)('reads frames of known and unknown size in their order', async () => {
+  const parts = [noise, content, noise.subarray(0, 300), Buffer.alloc(0), content, noise.subarray(9), noise, noise];
+  const packed = parts.map((part, at) =>
+    run('zstd', ['-c', ...(at === 4 ? [] : [`--stream-size=${part.length}`])], part),
+  );
+  expect((await buffer(decompressed(stream(Buffer.concat(packed)), 'zstd'))).equals(Buffer.concat(parts))).toBe(true);
 });
 
 it.skipIf(!hasZstd).each([0, 128 * 1024, content.length])('frames %d bytes as zstd on every Node.js', async (size) => {

@@ -1,23 +1,18 @@
 import { promisify } from 'node:util';
 import * as zlib from 'node:zlib';
-import { through, unzstd } from '../../base/zlib-streams.ts';
+import { overlapped } from '../../base/promises.ts';
+import { BLOCKS_AT_ONCE, FRAME_BYTES, hasBuiltInZstd, through, unzstd, zstdFrame } from '../../base/zlib-streams.ts';
 import { OperationError } from '../base/context.ts';
 import type { Compression } from '../workload/transfer/filters.ts';
 import { piecesOf } from './stores/pieces.ts';
 import type { BackupStore } from './stores/store.ts';
 
-const BLOCK_BYTES = 1024 * 1024;
-/**
- * How many blocks are compressed in parallel. One thread of Node.js's pool is left free, so that the store can write
- * meanwhile.
- */
-const BLOCKS_AT_ONCE = 3;
+const GZIP_BLOCK_BYTES = 1024 * 1024;
+const ZSTD_LEVEL = 3;
 const SAMPLE_BYTES = 4096;
 const OUTPUT = { chunkSize: 256 * 1024 };
 
 const gzip = promisify(zlib.gzip);
-/** Undefined before Node.js 22.15. */
-const { createZstdCompress } = zlib as { createZstdCompress?: (options: object) => NodeJS.ReadWriteStream };
 
 /** @throws OperationError if the requested compression method is not available */
 export function chooseCompression(store: BackupStore, wanted?: Compression | 'none'): Compression | undefined {
@@ -25,9 +20,9 @@ export function chooseCompression(store: BackupStore, wanted?: Compression | 'no
     throw new OperationError('restic compresses by itself, and cannot deduplicate compressed data. Omit --compress');
   if (wanted === 'none' || store.repository !== undefined || (wanted === undefined && store.prefersPlain))
     return undefined;
-  if (wanted === 'zstd' && createZstdCompress === undefined)
+  if (wanted === 'zstd' && !hasBuiltInZstd)
     throw new OperationError('writing zstd needs Node.js 22.15 or later. Use --compress gzip');
-  return wanted ?? (createZstdCompress === undefined ? 'gzip' : 'zstd');
+  return wanted ?? (hasBuiltInZstd ? 'zstd' : 'gzip');
 }
 
 /**
@@ -42,22 +37,13 @@ function levelFor(block: Buffer): number {
   return [0, 1, 2, 3].some(shrinks) ? 1 : 0;
 }
 
-/**
- * Compresses each block as a separate gzip stream, so that several cores can work at once. Any gunzip can read the
- * concatenated result.
- */
-async function* gzipBlocks(content: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
-  const running: Promise<Buffer>[] = [];
-  for await (const { bytes } of piecesOf(content, () => BLOCK_BYTES)) {
-    running.push(gzip(bytes, { ...OUTPUT, level: levelFor(bytes) }));
-    if (running.length === BLOCKS_AT_ONCE) yield await running.shift()!;
-  }
-  for (const block of running) yield await block;
-}
-
-async function* inBlocks(content: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
-  for await (const { bytes } of piecesOf(content, () => BLOCK_BYTES)) yield bytes;
-}
+/** Compresses each block separately, so that several cores can work at once. gzip and zstd read the concatenation. */
+const inBlocks = (content: AsyncIterable<Buffer>, size: number, compress: (block: Buffer) => Promise<Buffer>) =>
+  overlapped(
+    piecesOf(content, () => size),
+    BLOCKS_AT_ONCE,
+    ({ bytes }) => compress(bytes),
+  );
 
 /**
  * Wraps data in a zstd frame without compressing it (RFC 8878). All files of a backup use the same compression method.
@@ -74,11 +60,17 @@ export async function* rawZstdFrame(content: AsyncIterable<Buffer>): AsyncGenera
   }
 }
 
-export function compressed(content: AsyncIterable<Buffer>, method: Compression | undefined): AsyncIterable<Buffer> {
+export function compressed(
+  content: AsyncIterable<Buffer>,
+  method: Compression | undefined,
+  zstdLevel = ZSTD_LEVEL,
+): AsyncIterable<Buffer> {
   if (method === undefined) return content;
-  if (method === 'zstd' && createZstdCompress === undefined) return rawZstdFrame(content);
-  // Write zstd as a single frame, because Node.js stops reading after the first frame.
-  return method === 'gzip' ? gzipBlocks(content) : through(inBlocks(content), createZstdCompress!(OUTPUT));
+  if (method === 'gzip')
+    return inBlocks(content, GZIP_BLOCK_BYTES, (block) => gzip(block, { ...OUTPUT, level: levelFor(block) }));
+  return hasBuiltInZstd
+    ? inBlocks(content, FRAME_BYTES, (block) => zstdFrame(block, zstdLevel))
+    : rawZstdFrame(content);
 }
 
 export function decompressed(content: AsyncIterable<Buffer>, method: Compression | undefined): AsyncIterable<Buffer> {

@@ -2,19 +2,17 @@
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { pipeline } from 'node:stream/promises';
-import * as zlib from 'node:zlib';
-import { through } from '../../../../base/zlib-streams.ts';
+import { hasBuiltInZstd } from '../../../../base/zlib-streams.ts';
 import { hasZstdChecksum } from '../../../../base/zstd-frames.ts';
 import type { Compression } from '../../../workload/transfer/filters.ts';
 import { compressed, decompressed } from '../../compression.ts';
-import { BLOCK_BYTES } from './pipe-thread.ts';
 
-const [ZSTD_LEVEL, ZSTD_CHECKSUM] = [100, 201];
-const { createZstdCompress } = zlib as { createZstdCompress?: (options: object) => NodeJS.ReadWriteStream };
+/** The agent runs on the database's node, so it spends the least CPU time. */
+const ZSTD_LEVEL = 1;
 
-const usesProgram = (): boolean => createZstdCompress === undefined && spawnSync('zstd', ['-V']).status === 0;
+const usesProgram = (): boolean => !hasBuiltInZstd && spawnSync('zstd', ['-V']).status === 0;
 
-export const hasZstd = (): boolean => createZstdCompress !== undefined || usesProgram();
+export const hasZstd = (): boolean => hasBuiltInZstd || usesProgram();
 
 async function* throughProgram(content: AsyncIterable<Buffer>, ...args: readonly string[]): AsyncGenerator<Buffer> {
   const child = spawn('zstd', ['-qc', ...args], { stdio: ['pipe', 'pipe', 'ignore'] });
@@ -26,14 +24,10 @@ async function* throughProgram(content: AsyncIterable<Buffer>, ...args: readonly
   if (failure || status !== 0) throw new Error('zstd rejected the data');
 }
 
-export function encode(content: AsyncIterable<Buffer>, method: Compression | undefined): AsyncIterable<Buffer> {
-  if (method !== 'zstd') return compressed(content, method);
-  if (createZstdCompress === undefined) return throughProgram(content, '-1', '--single-thread');
-  return through(
-    content,
-    createZstdCompress({ chunkSize: BLOCK_BYTES, params: { [ZSTD_LEVEL]: 1, [ZSTD_CHECKSUM]: 1 } }),
-  );
-}
+export const encode = (content: AsyncIterable<Buffer>, method: Compression | undefined): AsyncIterable<Buffer> =>
+  method === 'zstd' && !hasBuiltInZstd
+    ? throughProgram(content, `-${ZSTD_LEVEL}`, '--single-thread')
+    : compressed(content, method, ZSTD_LEVEL);
 
 export const decode = (content: AsyncIterable<Buffer>, method: Compression | undefined): AsyncIterable<Buffer> =>
   method === 'zstd' && usesProgram() ? throughProgram(content, '-d') : decompressed(content, method);

@@ -1,6 +1,7 @@
+import { overlapped } from '../../../../base/promises.ts';
 import { noteStreamed } from '../../../../base/streamed-bytes.ts';
 import type { Range, SignedRequest } from '../protocol.ts';
-import { overlapped, retrying, send } from './requests.ts';
+import { retrying, send } from './requests.ts';
 
 const RANGE_BYTES = 8 * 1024 * 1024;
 const RANGES_AT_ONCE = 3;

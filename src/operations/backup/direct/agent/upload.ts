@@ -2,11 +2,12 @@ import { createHash, randomUUID } from 'node:crypto';
 import { open, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { overlapped } from '../../../../base/promises.ts';
 import { noteStreamed } from '../../../../base/streamed-bytes.ts';
 import { partSizes } from '../../stores/parts.ts';
 import type { CommandCalls, Part, Parting, SentPart } from '../protocol.ts';
 import { BLOCK_BYTES } from './pipe-thread.ts';
-import { type Body, overlapped, retrying, send } from './requests.ts';
+import { type Body, retrying, send } from './requests.ts';
 
 const PARTS_AT_ONCE = 3;
 /** A part is kept until the store has it. Larger ones are kept on disk, so that memory does not grow with the data. */
