@@ -33,7 +33,8 @@ function writeLicences(inputs, outdir) {
   writeFileSync(join(outdir, 'packages.json'), JSON.stringify(packages));
 }
 
-export async function buildLibraries(dist) {
+/** `otherInputs` are the files in other bundles, whose licences are listed too. */
+export async function buildLibraries(dist, otherInputs) {
   const outdir = join(dist, 'libraries');
   const { metafile } = await build({
     entryPoints: [`${SOURCES}/*.ts`],
@@ -54,8 +55,6 @@ export async function buildLibraries(dist) {
     logLevel: 'warning',
     metafile: true,
   });
-  writeLicences(
-    Object.values(metafile.outputs).flatMap(({ inputs }) => Object.keys(inputs)),
-    outdir,
-  );
+  const used = Object.values(metafile.outputs).flatMap(({ inputs }) => Object.keys(inputs));
+  writeLicences([...used, ...otherInputs], outdir);
 }

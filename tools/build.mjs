@@ -45,10 +45,21 @@ await build({
   splitting: true,
   format: 'esm',
 });
+/** Most commands load these. As part of the script, they are in V8's cache, and need no search for their files. */
+const bundleForCommands = {
+  name: 'bundle-for-commands',
+  setup: (bundler) =>
+    bundler.onResolve({ filter: /^(commander|ws|yaml)$/ }, ({ path }) => ({
+      path: fileURLToPath(import.meta.resolve(path)),
+    })),
+};
 const {
   outputFiles: [script],
+  metafile,
 } = await build({
   ...common,
+  plugins: [...common.plugins, bundleForCommands],
+  metafile: true,
   entryPoints: [entries.cli],
   write: false,
   format: 'cjs',
@@ -59,7 +70,7 @@ const {
 // The script imports through bin/compiled.cjs, so a relative path starts there.
 const text = script.text.replace(/\bimport\("/g, '$import("').replaceAll('$import("./', '$import("../dist/');
 writeFileSync('dist/cli.cjs', `(function (require, $import, importMetaUrl) {${text}\n})`);
-await buildLibraries('dist');
+await buildLibraries('dist', Object.keys(metafile.inputs));
 // The agent is sent to helper pods as one script, so it includes its dependencies.
 await build({
   ...common,

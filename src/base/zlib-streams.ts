@@ -18,7 +18,9 @@ interface Zstd {
 }
 
 const zstd = zlib as unknown as Zstd;
-const [ZSTD_LEVEL, ZSTD_CHECKSUM] = [100, 201];
+const ZSTD_LEVEL = 100;
+const ZSTD_CHECKSUM = 201;
+const ZSTD_END = 2;
 
 /** Node.js has zstd since 22.15. */
 export const hasBuiltInZstd: boolean = 'zstdCompress' in zlib;
@@ -26,15 +28,17 @@ export const hasBuiltInZstd: boolean = 'zstdCompress' in zlib;
 /** A buffer of this size takes all the output for a block, whether that is compressed or decompressed. */
 const roomFor = (bytes: number): number => bytes + (bytes >> 7) + 1024;
 
-/** Compresses a block as one frame, with its size and a checksum. */
-export function zstdFrame(block: Buffer, level: number): Promise<Buffer> {
-  const params = { [ZSTD_LEVEL]: level, [ZSTD_CHECKSUM]: 1 };
-  return promisify(zstd.zstdCompress)(block, {
-    params,
+/**
+ * Compresses a block as one frame, with its size and a checksum. Ending the frame with the first write lets zstd work in
+ * one pass, which saves a third of its time. Node.js may then append an empty frame.
+ */
+export const zstdFrame = (block: Buffer, level: number): Promise<Buffer> =>
+  promisify(zstd.zstdCompress)(block, {
+    params: { [ZSTD_LEVEL]: level, [ZSTD_CHECKSUM]: 1 },
+    flush: ZSTD_END,
     pledgedSrcSize: block.length,
     chunkSize: roomFor(block.length),
   });
-}
 
 export async function* through(
   source: AsyncIterable<Buffer>,
@@ -57,7 +61,7 @@ async function gather({ chunks }: Frame): Promise<Buffer> {
     if (bytes > 8 * FRAME_BYTES) throw new Error('the zstd stream is corrupt: a frame is longer than its header says');
     all.push(chunk);
   }
-  return Buffer.concat(all);
+  return all.length === 1 ? all[0]! : Buffer.concat(all);
 }
 
 /** The built-in decoder of Node.js 22 and 24 stops after the first frame, so each frame gets a new one. */
@@ -70,6 +74,7 @@ async function* decodeFrames(source: AsyncIterable<Buffer>): AsyncGenerator<Buff
       if (done) return;
       const { contentBytes = Number.POSITIVE_INFINITY } = frame;
       if (contentBytes > FRAME_BYTES) large = frame;
+      else if (contentBytes === 0) await gather(frame);
       else yield [await gather(frame), roomFor(contentBytes)];
     }
   }

@@ -45,8 +45,8 @@ class Bytes {
 }
 
 const RUN_LENGTH_BLOCK = 1;
-/** Each chunk costs the decoder a trip through the thread pool, so blocks are passed on in batches. */
-const BATCH_BYTES = 1024 * 1024;
+/** Blocks are passed on in batches, so that a small frame is copied only once. */
+const BATCH_BYTES = 4 * 1024 * 1024;
 
 export interface Frame {
   /** The size of its content, if the header states that. */
@@ -58,8 +58,7 @@ export interface Frame {
 /** The checksum is yielded in the same chunk as the last block, because a decoder may stop reading after that block. */
 async function* chunksOf(header: Buffer, bytes: Bytes): AsyncGenerator<Buffer> {
   const checksumBytes = hasZstdChecksum(header) ? 4 : 0;
-  yield header;
-  const batch: Buffer[] = [];
+  const batch = [header];
   for (let isLast = false, batched = 0; !isLast; ) {
     const head = await bytes.take(3);
     const block = head.readUIntLE(0, 3);

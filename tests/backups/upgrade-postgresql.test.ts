@@ -136,7 +136,7 @@ describe.skipIf(!canRun || !IMAGES.every(canBuild))(
       expect(await shop.sql("select count(*) from pg_stats where tablename = 'z'")).toBe('1');
     });
 
-    it('changes nothing if pg_upgrade --check fails', async (test) => {
+    it('changes nothing if a check of pg_upgrade fails', async (test) => {
       const shop = await install('check', test, version13());
       // The extension of that name would be refused before pg_upgrade runs.
       await shop.sql("create function gone(text) returns bool language c as '$libdir/adminpack', 'pg_file_unlink'");
@@ -147,7 +147,7 @@ describe.skipIf(!canRun || !IMAGES.every(canBuild))(
         (await shop.names(CONFIG_MAPS)).filter((name) => name !== 'perdure-history-db'),
       ];
       const [before, pod] = [await state(), await shop.pod('db-0')];
-      await expect(shop.run(command(shop))).rejects.toThrow(/not changed.*pg_upgrade --check failed.*adminpack/);
+      await expect(shop.run(command(shop))).rejects.toThrow(/not changed.*pg_upgrade failed.*adminpack/);
       expect([await state(), (await shop.pod('db-0')).metadata.uid]).toEqual([before, pod.metadata.uid]);
       await expect(shop.run(command(shop, '--no-backup'))).rejects.toThrow(/undone.*adminpack/s);
       expect(await state()).toEqual(before);

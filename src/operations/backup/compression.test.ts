@@ -34,7 +34,7 @@ it.skipIf(!hasZstd || !('createZstdCompress' in zlib))('writes zstd in frames th
   const sizes = [];
   for await (const { contentBytes, chunks } of zstdFrames(stream(packed)))
     sizes.push(await buffer(chunks).then(() => contentBytes));
-  expect(sizes).toEqual([FRAME_BYTES, content.length - FRAME_BYTES]);
+  expect(sizes.filter((size) => size !== 0)).toEqual([FRAME_BYTES, content.length - FRAME_BYTES]);
   packed[packed.length - 1000] ^= 1;
   await expect(buffer(decompressed(stream(packed), 'zstd'))).rejects.toThrow(/checksum/);
 });

@@ -36,18 +36,22 @@ export function isSmall(base: Backup, previous: Backup | undefined): boolean {
   return total <= SMALL.rows && objectCount <= SMALL.objects && bytes <= SMALL.bytes;
 }
 
-/** Call it once the piece is stored. A measurement with a marker is at a later place in the log than that piece's end. */
-export type Measure = () => Promise<Measurement>;
+/**
+ * Call it once the piece is stored. A measurement with a marker is at a later place in the log than that piece's end.
+ * There is none if the database turns out to be small no longer.
+ */
+export type Measure = () => Promise<Measurement | undefined>;
 
 /** The state of the source took too long to note, so the measurement needs a piece of its own. */
 export const POSTPONED = 'postponed';
 
 /** Notes the state of the source, with which a later count can tell the rows that the piece must have. */
-async function begin(context: Context, source: Source, valueChecksums: boolean): Promise<Measure> {
+async function begin(context: Context, source: Source, valueChecksums: boolean, mostBytes: number): Promise<Measure> {
   const { set, profile, commands, leader, member } = source;
   const container = containerFor(set, profile, leader.pod.spec.containers)!;
   const prepare = async (noted?: string) => {
     const survey = commands.survey === undefined ? null : await surveyOf(member, commands.survey, container);
+    if ((survey?.bytes ?? 0) > mostBytes) return undefined;
     return recordContents(context, source, survey && { ...survey, state: noted ?? survey.state }, { valueChecksums });
   };
   // Without a count, the source is read before and after the piece's end instead.
@@ -55,7 +59,8 @@ async function begin(context: Context, source: Source, valueChecksums: boolean):
   const state = noting && stateIn(rowsOf(await member.text(noting)));
   const prepared = state === undefined ? await prepare() : undefined;
   return async () => {
-    const count = prepared ?? (await prepare(state));
+    const count = state === undefined ? prepared : await prepare(state);
+    if (count === undefined) return undefined;
     const exact = await commands.log?.measure?.(logSourceOf(member));
     if (exact === undefined) return { contents: await count() };
     return { contents: countedContents(context, rowsOf(exact.counts)), marker: exact.cursor };
@@ -96,8 +101,8 @@ export async function beginMeasuring(
     warn(message);
     return { contents: { unknown: 'the source could not be measured' } };
   };
-  const reported = (measurement: Measurement): Measurement => {
-    const why = whyIncomplete(measurement);
+  const reported = (measurement: Measurement | undefined): Measurement | undefined => {
+    const why = measurement && whyIncomplete(measurement);
     if (why !== undefined) warn(why);
     return measurement;
   };
@@ -105,7 +110,7 @@ export async function beginMeasuring(
   // A measurement that the user has asked for may take any time, but not while the log waits for it.
   const afterLog = <T>(work: Promise<T>): Promise<T> => (measure ? work : withinBudget(work));
   const headStartMs = source.commands.state === undefined ? HEAD_START_MS : BUDGET_MS;
-  const beginning = begin(measuring, limited, checksums);
+  const beginning = begin(measuring, limited, checksums, measure ? Number.POSITIVE_INFINITY : SMALL.bytes);
   return (isLogStored ? afterLog(beginning) : withinBudget(beginning, headStartMs)).then(
     (finish) => () => afterLog(finish()).then(reported, failed),
     (error: Error) => (!isLogStored && overdue.signal.aborted ? POSTPONED : async () => failed(error)),

@@ -277,7 +277,7 @@ async function checkRead(run: DatabaseRun, member: Member): Promise<void> {
   const { read } = target.commands;
   if (found.bytesRead !== undefined || read === undefined) return;
   await check(run, 'read', 'placement', async () => {
-    found.bytesRead = (await member.run(read)).bytes;
+    found.bytesRead = (await member.run(read, {}, { onlySize: true })).bytes;
     return passed(`the profile's read printed ${found.bytesRead} bytes`);
   });
 }

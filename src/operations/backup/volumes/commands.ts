@@ -1,7 +1,7 @@
 // The commands that a mover pod runs on one volume.
 
 import { parsedObject } from '../../../base/json.ts';
-import { compact } from '../../databases/shell/script.ts';
+import { compact, FLUSH } from '../../databases/shell/script.ts';
 import { lostAndFound, unreadableText } from '../../movers/lost-and-found.ts';
 import type { Mover } from '../../movers/mover.ts';
 import { VOLUMES } from '../../movers/mover-pod.ts';
@@ -12,7 +12,9 @@ import { RETRIES_FULL_STORE, resticErrors, resticPattern } from '../stores/resti
 import { fromStore } from '../stores/store.ts';
 import type { WriteFile } from '../write.ts';
 import resticScript from './restic.sh?raw' with { type: 'text' };
-import tarScript from './tar.sh?raw' with { type: 'text' };
+import tar from './tar.sh?raw' with { type: 'text' };
+
+const tarScript = FLUSH + tar;
 
 const script = (text: string, ...args: readonly string[]): readonly string[] => [
   'sh',

@@ -36,7 +36,7 @@ case $1 in
     # Treat any message from tar as a failure, because tar merely warns if it cannot set an xattr.
     # The listing goes through fd 4 to sed, which keeps the directories without the setgid bit, as formats for printf.
     errors=$({
-      { with_xattrs -xpvvf - --index-file=/dev/fd/4 --blocking-factor=128 --delay-directory-restore --warning=no-timestamp "$@" 4>&1 >&2 ||
+      { flushing with_xattrs -xpvvf - --index-file=/dev/fd/4 --blocking-factor=128 --delay-directory-restore --warning=no-timestamp "$@" 4>&1 >&2 ||
         echo 'tar failed' >&2; } | sed -n 's/%/%%/g; s|^d.....[^sS][^.]*\./\(.\)|./\1|p' >/mover/plain
     } 2>&1)
     fail_unless_empty "$errors"

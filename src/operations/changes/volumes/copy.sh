@@ -67,7 +67,7 @@ unpack() {
   if has_perl; then entries -type d ! -name . -print0 | perl -e "$clear_xattrs_pl" || return; fi
   # Only root can set file owners or change the mode of the mount point, so skip both for other users.
   if [ "$(id -u)" = 0 ]; then set -- --same-owner; else set -- --no-same-owner --strip-components=1; fi
-  with_xattrs -xpf - --delay-directory-restore --warning=no-timestamp "$@" && sync -f .
+  flushing with_xattrs -xpf - --delay-directory-restore --warning=no-timestamp "$@" && sync -f .
 }
 
 # Updates files in place where possible, and removes those files from tar's list.

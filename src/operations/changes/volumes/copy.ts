@@ -6,7 +6,7 @@ import { bytesText } from '../../../base/bytes.ts';
 import { isWorthAHelper } from '../../backup/direct/choose.ts';
 import { type Context, OperationError } from '../../base/context.ts';
 import { flagFor } from '../../custody/risks.ts';
-import { assign, compact } from '../../databases/shell/script.ts';
+import { assign, compact, FLUSH } from '../../databases/shell/script.ts';
 import { lostAndFound, unreadableText } from '../../movers/lost-and-found.ts';
 import type { Mover } from '../../movers/mover.ts';
 import { withProgress } from '../../workload/transfer/progress.ts';
@@ -47,7 +47,7 @@ const command = ({ path }: Side, action: string, ...rest: readonly string[]): re
     assign('patch_pl', compact(PATCH)),
     assign('clear_xattrs_pl', compact(CLEAR_XATTRS)),
     assign('properties_pl', compact(PROPERTIES)),
-    compact(SCRIPT),
+    compact(FLUSH + SCRIPT),
   ].join('\n'),
   'sh',
   action,
@@ -79,11 +79,8 @@ async function relay(
   ]).finally(() => pipe.destroy());
 }
 
-/**
- * Whether each copy's movers could connect. A copy keeps its path, so that a blocked connection is not tried again while
- * the member is down.
- */
-const connects = new WeakMap<Copy, boolean>();
+/** The copies whose movers could not connect. That is not tried again, because the member may be down by then. */
+const blocked = new WeakSet<Copy>();
 
 /** Connects two containers of one pod through a named pipe. The comparison at the end checks what has arrived. */
 async function sendWithinPod({ from, to }: Copy, mode: Mode): Promise<void> {
@@ -95,9 +92,11 @@ async function send(context: Context, copy: Copy, mode: Mode, bytes: number): Pr
   const { from, to } = copy;
   const sending = { member: from.mover, command: command(from, 'send', mode) };
   const receiving = { member: to.mover, command: command(to, 'receive') };
-  if (!copy.isRelayed && (connects.get(copy) ?? isWorthAHelper(context.transfer, bytes)))
-    connects.set(copy, await sendDirectly(context, sending, receiving, to.mover.address, bytes));
-  if (!connects.get(copy)) await relay(context, copy, sending.command, 'receive', bytes);
+  if (!copy.isRelayed && !blocked.has(copy) && isWorthAHelper(context.transfer, bytes)) {
+    if (await sendDirectly(context, sending, receiving, to.mover.address, bytes)) return;
+    blocked.add(copy);
+  }
+  await relay(context, copy, sending.command, 'receive', bytes);
 }
 
 async function pass(context: Context, copy: Copy, mode: Mode): Promise<number> {

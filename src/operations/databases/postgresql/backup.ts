@@ -1,6 +1,6 @@
 import { REPLICATION_ROLE } from '../account-driver.ts';
 import type { BackupProfile } from '../backup-profile.ts';
-import { assign, ROWS, shell } from '../shell/script.ts';
+import { assign, FLUSH, ROWS, shell } from '../shell/script.ts';
 import adoptPassword from './adopt-password.sh?raw' with { type: 'text' };
 import amcheck from './amcheck.sh?raw' with { type: 'text' };
 import amcheckSql from './amcheck.sql?raw' with { type: 'text' };
@@ -159,7 +159,7 @@ export const postgresqlBackup: BackupProfile = {
     '{state}',
     '{checksums}',
   ),
-  load: onFiles([load]),
+  load: onFiles([FLUSH, load]),
   recover: recovery('promote'),
   archivesItself: ({ archive_mode: mode = 'off' }) => mode !== 'off',
   adoptPassword: onRoles(assign('REPLICATION_ROLE', REPLICATION_ROLE), adoptPassword),

@@ -28,8 +28,8 @@ select case :'checksums' when 'true' then format('case when not exists (select f
 -- attempt with the search path of schemas.sql. That path cannot come first, because it changes the text of reg* values.
 set perdure.counted = '';
 set perdure.reading = '';
-select $$select greatest(1, setting::int / case current_setting('perdure.reading') when current_setting('perdure.counted') then 1 else 2 end)
-  from pg_settings where name = 'lock_timeout'$$ as lock_ms_left \gset
+select $$select greatest(1, (1000 * extract(epoch from current_setting('lock_timeout')::interval))::int
+  / case current_setting('perdure.reading') when current_setting('perdure.counted') then 1 else 2 end)$$ as lock_ms_left \gset
 select format('select %L, ''-'', 0, ''unread''', name),
   format('do $$ begin perform set_config(''lock_timeout'', (%s)::text, false); perform set_config(''perdure.reading'', %L, false); end $$',
     :'lock_ms_left', relation::oid),

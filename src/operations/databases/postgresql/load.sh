@@ -10,18 +10,17 @@ create() {
   case $1 in tablespace-*) mkdir -p "$PGDATA/pg_tblspc"; ln -s "$2" "$PGDATA/pg_tblspc/${1#*-}" ;; esac
 }
 own() { chown -R "$(stat -c %u:%g "$PGDATA/PG_VERSION")" "$2" 2>/dev/null || :; }
-# Without -f, sync waits for every file system of the node.
-flush() { sync -f "$2" 2>/dev/null || sync; }
+store() { flush "$2"; }
 umask 077
 each empty
 each create
 cd "$PGDATA" || exit 1
 if tar --version 2>/dev/null | grep -q GNU; then
-  tar -xhf - --blocking-factor=128 --read-full-records --warning=no-alone-zero-block
+  flushing tar -xhf - --blocking-factor=128 --read-full-records --warning=no-alone-zero-block
 else
   # Append zeros to the archive. Before PostgreSQL 15, pg_basebackup leaves the last block incomplete, which BusyBox tar
   # rejects.
-  { cat; head -c 1024 /dev/zero; } | tar -xhf -
+  { cat; head -c 1024 /dev/zero; } | flushing tar -xhf -
 fi
 wal=$(location wal)
 if [ "${wal:-$PGDATA/pg_wal}" != "$PGDATA/pg_wal" ]; then
@@ -30,4 +29,4 @@ if [ "${wal:-$PGDATA/pg_wal}" != "$PGDATA/pg_wal" ]; then
   ln -s "$wal" pg_wal
 fi
 [ "$(id -u)" != 0 ] || each own
-each flush
+each store

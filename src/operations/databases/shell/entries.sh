@@ -7,4 +7,3 @@ each_entry() {
     case ${entry##*/} in lost+found | .perdure-copy) ;; *) "$2" "$entry" "${entry##*/}" ;; esac
   done
 }
-flush() { sync -f "$1" 2>/dev/null || sync; }

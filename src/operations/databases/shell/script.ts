@@ -1,6 +1,7 @@
 import certificate from './certificate.sh?raw' with { type: 'text' };
 import credentials from './credentials.sh?raw' with { type: 'text' };
 import entries from './entries.sh?raw' with { type: 'text' };
+import flush from './flush.sh?raw' with { type: 'text' };
 import java from './java.sh?raw' with { type: 'text' };
 import locations from './locations.sh?raw' with { type: 'text' };
 import watchdog from './watchdog.sh?raw' with { type: 'text' };
@@ -13,8 +14,10 @@ export const CERTIFICATE: string = certificate;
 export const JAVA: string = java;
 /** Shell code for backup scripts. It defines the functions `row`, `location` and `skip`. */
 export const ROWS: string = locations;
+/** Shell code that defines `flush` and `flushing`. */
+export const FLUSH: string = flush;
 /** Shell code for migrations. It defines `each_entry` and `flush`. */
-export const ENTRIES: string = entries;
+export const ENTRIES: string = entries + flush;
 /** Shell code that ends a backup before it harms its source. It defines `watch_process` and `watch_output`. */
 export const WATCHDOG: string = watchdog;
 

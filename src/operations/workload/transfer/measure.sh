@@ -4,6 +4,7 @@
 # Arguments: a tag that starts each report line, the direction, and the command. The direction is "in" to measure the
 # command's input, "out" to measure its output, or "none" to measure the output and discard it.
 # $perdure_filter may name a command that compresses the output or decompresses the input.
+# With $perdure_only_size, the output is only counted.
 perdure_tag=$1 perdure_direction=$2
 shift 2
 report() { printf '\n%s %s\n' "$perdure_tag" "$*" >&2; }
@@ -23,7 +24,8 @@ measure() {
 }
 filter() { $perdure_filter; report wire exit $?; }
 relay() {
-  if [ -z "${perdure_filter:-}" ]; then measure ''
+  if [ -n "${perdure_only_size:-}" ]; then report size "$(wc -lc)"; report copied; report sha256
+  elif [ -z "${perdure_filter:-}" ]; then measure ''
   elif [ "$perdure_direction" = in ]; then filter | measure ''
   else measure '' | filter | measure 'wire '; fi
 }

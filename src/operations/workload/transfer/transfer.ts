@@ -3,7 +3,7 @@ import { StringDecoder } from 'node:string_decoder';
 import { nameSuffix } from '../../../base/random.ts';
 import type { ExecRequest } from '../../../client/exec.ts';
 import type { Context } from '../../base/context.ts';
-import { assign, compact } from '../../databases/shell/script.ts';
+import { assign, assignAll, compact } from '../../databases/shell/script.ts';
 import bootstrap from './bootstrap.sh?raw' with { type: 'text' };
 import { Digest } from './digest.ts';
 import measure from './measure.sh?raw' with { type: 'text' };
@@ -24,6 +24,8 @@ export interface Streams {
   readonly filter?: string | undefined;
   /** The length and checksum that the command's input must have. */
   readonly source?: Measured | undefined;
+  /** Saves the time of a checksum, for output that is discarded. The result's `sha256` is then empty. */
+  readonly onlySize?: boolean | undefined;
   /** Called with the last part of the command's stderr if the command succeeds. */
   readonly onMessages?: ((text: string) => void) | undefined;
 }
@@ -110,13 +112,13 @@ function withoutScript(error: Error): Error {
 export async function transfer(
   { client, clock, random, signal }: Context,
   { launcher = [], ...request }: ShellRequest,
-  { input, output, filter, source, onMessages }: Streams,
+  { input, output, filter, source, onlySize, onMessages }: Streams,
   secrets: Secrets = {},
 ): Promise<Transferred> {
   signal.throwIfAborted();
   const tag = `perdure-${nameSuffix(random, 12)}`;
   const direction = input !== undefined ? 'in' : output !== undefined ? 'out' : 'none';
-  const script = `${assign('perdure_filter', filter ?? '')}\n${compact(measure)}`;
+  const script = `${assignAll({ perdure_filter: filter ?? '', perdure_only_size: onlySize ? 'true' : '' })}\n${compact(measure)}`;
   const words = requestFor(script, [tag, direction, ...request.command], secrets);
   const digest = new Digest();
   const connection = new AbortController();

@@ -92,9 +92,7 @@ set --
 while IFS= read -r option; do set -- "$@" "$option"; done <options
 attempt initdb $as initdb --no-sync -A trust -U "$PGUSER" -D "$new" "$@"
 configure "$new"
-set -- pg_upgrade --link -U "$PGUSER" -b "$work/bin" -B "$(dirname "$(command -v pg_upgrade)")" -d "$old" -D "$new"
-attempt 'pg_upgrade --check' $as "$@" --check
-attempt pg_upgrade $as "$@"
+attempt pg_upgrade $as pg_upgrade --link -U "$PGUSER" -b "$work/bin" -B "$(dirname "$(command -v pg_upgrade)")" -d "$old" -D "$new"
 
 start pg_ctl "$new"
 if [ -s names.sql ]; then

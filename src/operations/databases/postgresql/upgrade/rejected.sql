@@ -14,7 +14,7 @@ unstable (type) as (
 select format('column %I.%I.%I.%I (type %s)', current_database(), nspname, relname, attname, atttypid::regtype)
   from pg_attribute join unstable on type = atttypid join pg_class c on c.oid = attrelid join pg_namespace n on n.oid = relnamespace
   where relkind in ('r', 'm', 'i') and relpersistence <> 't' and nspname not in ('pg_catalog', 'information_schema')
--- pg_upgrade --check misses these, and the upgrade then fails while it loads the schema.
+-- pg_upgrade's checks miss these, and the upgrade then fails while it loads the schema.
 union all select format('column %I.%s.%I.%I (generated, unlike its parent)', current_database(), relnamespace::regnamespace, relname, child.attname)
   from pg_inherits join pg_class c on c.oid = inhrelid join pg_attribute child on child.attrelid = inhrelid
     join pg_attribute parent on parent.attrelid = inhparent and parent.attname = child.attname and not parent.attisdropped

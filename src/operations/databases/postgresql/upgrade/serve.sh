@@ -7,7 +7,7 @@ cd "$work" || exit 1
 umask 022
 libraries >libraries.old
 while :; do
-  until [ -e request ]; do sleep 0.1; done
+  until [ -e request ]; do sleep 0.02; done
   set --
   while IFS= read -r word; do set -- "$@" "$word"; done <request
   rm -f request output
