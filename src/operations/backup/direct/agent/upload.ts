@@ -6,7 +6,7 @@ import { overlapped } from '../../../../base/promises.ts';
 import { noteStreamed } from '../../../../base/streamed-bytes.ts';
 import { partSizes } from '../../stores/parts.ts';
 import type { CommandCalls, Part, Parting, SentPart } from '../protocol.ts';
-import { BLOCK_BYTES } from './pipe-thread.ts';
+import { BLOCK_BYTES } from './blocks.ts';
 import { type Body, retrying, send } from './requests.ts';
 
 const PARTS_AT_ONCE = 3;
