@@ -1,7 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { failoverSoak } from './failover/soak.ts';
-import { move } from './move.ts';
 import type { Figure, Scenario } from './scenario.ts';
 import { api, list, memory } from './scenarios/api.ts';
 import { backup } from './scenarios/backup/index.ts';
@@ -39,7 +38,6 @@ const SCENARIOS: readonly Scenario[] = [
   ...operatorScenarios,
   imageStarts,
   backup,
-  move,
   ui,
   failoverSoak,
 ];

@@ -17,6 +17,8 @@ interface Trouble {
   readonly counts?: string;
   /** How long the survey before each piece takes. */
   readonly surveyMs?: number;
+  /** The size that the survey finds. */
+  readonly bytes?: number;
 }
 
 /** Runs `play` beside a small database that has a backup. */
@@ -28,12 +30,13 @@ async function withDatabase(keyFile: string | undefined, play): Promise<void> {
   const answer = containers.profileCommand.bind(containers);
   const exec = containers.exec.bind(containers);
   const begin = store.begin.bind(store);
-  async function run(operation, { isKilled, isStalled, counts, surveyMs }: Trouble = {}) {
+  async function run(operation, { isKilled, isStalled, counts, surveyMs, bytes }: Trouble = {}) {
     const process = new Process(scene, { command: 'log' });
     let isCounted = false;
     containers.profileCommand = (pod, words, ...rest) => {
       isCounted ||= words[0] === 'count';
       if (isCounted && isKilled) process.kill();
+      if (bytes && words[0] === 'survey') return `${answer(pod, words, ...rest)}\nbytes\t${bytes}\n`;
       return (isCounted && counts) || answer(pod, words, ...rest);
     };
     containers.exec = async (target, streams, ...rest) => {
@@ -104,4 +107,13 @@ it.each([
     const measured = (options, context) => backupLog({ ...options, measure }, context);
     expect((await run(measured, { surveyMs })).result.warnings).toEqual([]);
     expect((await pieces()).map(({ contents }) => contents?.objectCount)).toEqual([undefined, 1]);
+  }));
+
+it('measures a database that has just outgrown the limit only if it is asked to', () =>
+  withDatabase(undefined, async ({ run }) => {
+    const bytes = 257 * 2 ** 20;
+    expect(await run(backupLog, { bytes: 2 ** 20 })).toMatchObject({ isCounted: true });
+    expect(await run(backupLog, { bytes })).toMatchObject({ isCounted: false, result: { warnings: [] } });
+    const asked = (options, context) => backupLog({ ...options, measure: true }, context);
+    expect(await run(asked, { bytes })).toMatchObject({ isCounted: true });
   }));

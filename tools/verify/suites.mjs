@@ -135,6 +135,7 @@ const ALL = [
   ...eachFile('page', { minutes: 30 }),
   suite('kill-tables', 10, vitest('slow', 'tests/operations/volume-swap.test.ts')),
   suite('reasons', 10, vitest('reasons', '--testNamePattern=^(?!.*wording)')),
+  suite('bench', 15, vitest('bench', 'bench/operations'), { env: { PERDURE_BENCH_GB: '0.01' } }),
   suite('gitops', 15, vitest('gitops')),
   suite('hosts', 120, vitest('hosts')),
   suite('store-crashes', 10, vitest('slow', 'tests/store/store-crash.test.ts'), { env: { STORE_CRASH_ROUNDS: '200' } }),
