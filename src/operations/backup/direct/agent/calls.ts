@@ -1,28 +1,33 @@
-import { observeFlow } from '../../../../base/stream-flow.ts';
 import { Digest, digestOf } from '../../../workload/transfer/digest.ts';
 import { mismatch } from '../../../workload/transfer/receipt.ts';
 import { decryptWith } from '../../age/decrypt.ts';
 import { encrypt } from '../../age/encrypt.ts';
 import type { Channel } from '../channel.ts';
-import type { AgentCalls, CommandCalls, Fetching, Sending, Sent } from '../protocol.ts';
+import type { AgentCalls, CommandCalls, Fetching, Sending, Sent, SentPart } from '../protocol.ts';
 import { checksItself, decode, encode, hasZstd } from './codec.ts';
-import { Network } from './network.ts';
+import { download } from './download.ts';
 import { Pipe, PipeClosed } from './pipe.ts';
 import { type Observe, withReports } from './reports.ts';
 import { RequestFailed, send } from './requests.ts';
 import { serveFiles, serveStream } from './server.ts';
+import { upload } from './upload.ts';
 
 const PROBE_MS = 10_000;
 const FORWARDED = { needsMd5: false, partBytes: 8 * 1024 * 1024 };
 
 type Command = Channel<CommandCalls, AgentCalls>;
 
-async function save(network: Network, pipe: Pipe, sending: Sending, observe: Observe): Promise<Sent> {
+const stored = (command: Command, { index, bytes }: Pick<Fetching, 'index' | 'bytes'>): AsyncIterable<Buffer> =>
+  download(bytes, (range) => command.call('signRange', { ...range, index }));
+
+async function save(command: Command, pipe: Pipe, sending: Sending, observe: Observe): Promise<Sent> {
   const recipients = sending.recipients?.map((key) => Buffer.from(key, 'hex'));
   const plain = encode(observe(pipe.read(true)), sending.compression);
   const digest = new Digest();
   const content = digest.through(recipients ? encrypt(plain, recipients) : plain);
-  const parts = await network.upload(content, sending);
+  const parts: SentPart[] = [];
+  for await (const part of upload(content, sending, (each) => command.call('signPart', each)))
+    if (sending.needsMd5) parts.push(part);
   return { source: await pipe.measure(), stored: digest.result(), parts };
 }
 
@@ -36,17 +41,12 @@ async function peek(content: AsyncIterable<Buffer>) {
   return { start, whole: whole() };
 }
 
-async function load(
-  command: Command,
-  stored: AsyncIterable<Buffer>,
-  pipe: Pipe,
-  file: Fetching,
-): Promise<string | null> {
+async function load(command: Command, pipe: Pipe, file: Fetching, observe: Observe): Promise<string | null> {
   const { index, source } = file;
   const keyFor = async (header: Buffer): Promise<Buffer> =>
     Buffer.from(await command.call('unwrap', { index, header: header.toString('hex') }), 'hex');
   const digest = new Digest();
-  const content = digest.through(stored);
+  const content = digest.through(observe(stored(command, file)));
   let hashes: boolean;
   try {
     const { start, whole } = await peek(file.isEncrypted ? decryptWith(content, keyFor) : content);
@@ -64,36 +64,21 @@ async function load(
   );
 }
 
-async function forward(network: Network, content: AsyncIterable<Buffer>): Promise<number> {
+async function forward(command: Command, content: AsyncIterable<Buffer>): Promise<number> {
   let total = 0;
-  const counted = observeFlow(content, ({ bytes }) => {
-    total = bytes;
-  });
-  await network.upload(counted, FORWARDED);
+  for await (const { bytes } of upload(content, FORWARDED, (part) => command.call('signPart', part))) total += bytes;
   return total;
 }
 
-/** `program` is the agent's own source code, which its threads run too. */
+/** `program` is the agent's own source code, which its thread runs too. */
 export function callsFor(command: Command, program: string): AgentCalls {
   const greeting = { hasZstd: hasZstd(), memoryLimit: process.constrainedMemory() || undefined };
-  let started: Network | undefined;
-  const network = (): Network =>
-    (started ??= new Network(program, {
-      signPart: (part) => command.call('signPart', part),
-      signRange: (range) => command.call('signRange', range),
-    }));
   const reporting = <T>(work: (observe: Observe) => Promise<T>): Promise<T> =>
-    withReports(
-      (flow) => command.call('progress', flow),
-      () => network().failureBeingRetried(),
-      work,
-    );
+    withReports((flow) => command.call('progress', flow), work);
   let pipe: Pipe;
   return {
     hello: async () => greeting,
     async probe({ method, body, ...request }) {
-      // A transfer follows, and its thread can start meanwhile.
-      network();
       const content =
         body === undefined ? undefined : { bytes: Buffer.byteLength(body), read: () => [Buffer.from(body)] };
       const { status } = await send(method, request, content, PROBE_MS);
@@ -102,10 +87,10 @@ export function callsFor(command: Command, program: string): AgentCalls {
     async attach({ path, token, direction }) {
       pipe = await Pipe.open(path, token, direction, program);
     },
-    save: (sending) => reporting((observe) => save(network(), pipe, sending, observe)),
-    load: (file) => reporting((observe) => load(command, observe(network().download(file)), pipe, file)),
-    digest: (file) => reporting((observe) => digestOf(observe(network().download(file)))),
-    forward: () => reporting((observe) => forward(network(), observe(pipe.read(false)))),
+    save: (sending) => reporting((observe) => save(command, pipe, sending, observe)),
+    load: (file) => reporting((observe) => load(command, pipe, file, observe)),
+    digest: (file) => reporting((observe) => digestOf(observe(stored(command, file)))),
+    forward: () => reporting((observe) => forward(command, observe(pipe.read(false)))),
     receive: () => serveStream((content) => pipe.write(content, false)),
     end: () => pipe.end(),
     serve: ({ paths, writes }) => serveFiles(paths, writes),

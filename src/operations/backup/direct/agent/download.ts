@@ -1,4 +1,5 @@
 import { overlapped } from '../../../../base/promises.ts';
+import { noteStreamed } from '../../../../base/streamed-bytes.ts';
 import type { Range, SignedRequest } from '../protocol.ts';
 import { retrying, send } from './requests.ts';
 
@@ -19,6 +20,7 @@ export async function* download(total: number, sign: (range: Range) => Promise<S
   for await (const { headers, chunks } of overlapped(rangesOf(total), RANGES_AT_ONCE, fetch)) {
     const found = Number(headers['content-range']?.split('/')[1] ?? headers['content-length']);
     if (found !== total) throw new Error(`${found} bytes instead of ${total}`);
+    noteStreamed(RANGE_BYTES);
     yield* chunks;
   }
 }

@@ -1,9 +1,10 @@
 // A pipe delivers a few kilobytes at a time. Blocking calls in a thread make that cheap, and hash on a second core.
 import { readSync, writeSync } from 'node:fs';
-import type { MessagePort } from 'node:worker_threads';
+import { parentPort, workerData } from 'node:worker_threads';
 import { noteStreamed } from '../../../../base/streamed-bytes.ts';
 import { Digest } from '../../../workload/transfer/digest.ts';
-import { BLOCK_BYTES } from './blocks.ts';
+
+export const BLOCK_BYTES = 1024 * 1024;
 
 /** Each gets one response. `measure` covers the blocks since the previous one. */
 export type PipeRequest =
@@ -19,7 +20,8 @@ function readBlock(descriptor: number): Buffer {
   return block.subarray(0, filled);
 }
 
-export function runPipeThread(port: MessagePort, descriptor: number): void {
+export function runPipeThread(): void {
+  const [port, descriptor] = [parentPort!, workerData as number];
   let digest = new Digest();
   port.on('message', (request: PipeRequest) => {
     if (request.to === 'measure') {

@@ -5,13 +5,34 @@ import { Worker } from 'node:worker_threads';
 import { noteStreamed } from '../../../../base/streamed-bytes.ts';
 import type { Measured } from '../../../workload/transfer/receipt.ts';
 import { type Direction, PIPE_CLOSED } from '../protocol.ts';
-import { BLOCK_BYTES, BLOCKS_AHEAD, blocksOf } from './blocks.ts';
-import type { PipeRequest } from './pipe-thread.ts';
+import { BLOCK_BYTES, type PipeRequest } from './pipe-thread.ts';
 
+const BLOCKS_AHEAD = 4;
 const F_SETPIPE_SZ = 1031;
 
 /** The command at the other end has stopped reading. */
 export class PipeClosed extends Error {}
+
+/** Copies chunks into memory that can be handed to a thread. A large one, such as a decoded frame, already has its own. */
+function blockOf(chunks: readonly Buffer[], bytes: number): Buffer {
+  if (chunks.length === 1 && bytes >= BLOCK_BYTES) return chunks[0]!;
+  const block = Buffer.allocUnsafeSlow(bytes);
+  chunks.reduce((offset, chunk) => offset + chunk.copy(block, offset), 0);
+  return block;
+}
+
+async function* blocksOf(content: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+  const chunks: Buffer[] = [];
+  let bytes = 0;
+  for await (const chunk of content) {
+    chunks.push(chunk);
+    bytes += chunk.length;
+    if (bytes < BLOCK_BYTES) continue;
+    yield blockOf(chunks.splice(0), bytes);
+    bytes = 0;
+  }
+  yield blockOf(chunks, bytes);
+}
 
 /** The agent's end of a named pipe. */
 export class Pipe {
@@ -66,6 +87,7 @@ export class Pipe {
     let pending = 0;
     for await (const block of blocksOf(content)) {
       this.#written += block.length;
+      noteStreamed(block.length);
       this.#post({ to: 'write', hashes, block });
       if (pending < BLOCKS_AHEAD) pending++;
       else await this.#response();

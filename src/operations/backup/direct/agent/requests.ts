@@ -4,7 +4,6 @@ import { pipeline } from 'node:stream/promises';
 import { foregroundClock } from '../../../../base/clock.ts';
 import { isTransientStatus, pauseAfter } from '../../stores/retries.ts';
 import { isAccepted, type SignedRequest } from '../protocol.ts';
-import { BLOCK_BYTES, blocksOf } from './blocks.ts';
 import { clientOptions } from './one-time-key.ts';
 
 const STALL_MS = 60_000;
@@ -40,9 +39,11 @@ function agentFor({ key, ca }: SignedRequest): Agent {
 async function responseOf(signed: SignedRequest, incoming: IncomingMessage): Promise<Response> {
   const { statusCode: status = 0, headers } = incoming;
   const chunks: Buffer[] = [];
-  for await (const block of blocksOf(incoming)) {
-    chunks.push(block);
-    if (chunks.length * BLOCK_BYTES > MAX_RESPONSE_BYTES) throw new Refused('the store does not serve ranges');
+  let bytes = 0;
+  for await (const chunk of incoming) {
+    bytes += chunk.length;
+    if (bytes > MAX_RESPONSE_BYTES) throw new Refused('the store does not serve ranges');
+    chunks.push(chunk);
   }
   if (isAccepted(signed, status, headers.range)) return { status, headers, chunks };
   const field = (name: string): string => new RegExp(`<${name}>([^<]{0,300})`).exec(String(chunks[0]))?.[1] ?? '';

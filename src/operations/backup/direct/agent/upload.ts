@@ -6,40 +6,23 @@ import { overlapped } from '../../../../base/promises.ts';
 import { noteStreamed } from '../../../../base/streamed-bytes.ts';
 import { partSizes } from '../../stores/parts.ts';
 import type { CommandCalls, Part, Parting, SentPart } from '../protocol.ts';
-import { BLOCK_BYTES } from './blocks.ts';
+import { BLOCK_BYTES } from './pipe-thread.ts';
 import { type Body, retrying, send } from './requests.ts';
 
 const PARTS_AT_ONCE = 3;
 /** A part is kept until the store has it. Larger ones are kept on disk, so that memory does not grow with the data. */
 const IN_MEMORY_BYTES = 16 * 1024 * 1024;
-/** A TLS socket keeps an encrypted copy of each write. */
-const WRITE_BYTES = 256 * 1024;
 
 interface Spool extends Pick<Body, 'read'> {
   add(chunk: Buffer): Promise<unknown>;
   release(): Promise<unknown>;
 }
 
-/** The buffers of parts that have been sent. V8 would collect such long-lived ones only after 64 MiB of them. */
-const spare: Buffer[] = [];
-
-function inMemory(bytes: number): Spool {
-  const reused = spare.pop();
-  const buffer = reused?.length === bytes ? reused : Buffer.allocUnsafeSlow(bytes);
-  let used = 0;
-  return {
-    async add(chunk) {
-      used += chunk.copy(buffer, used);
-    },
-    *read() {
-      for (let at = 0; at < used; at += WRITE_BYTES) yield buffer.subarray(at, Math.min(used, at + WRITE_BYTES));
-    },
-    release: async () => spare.push(buffer),
-  };
-}
-
 async function spoolFor(bytes: number): Promise<Spool> {
-  if (bytes <= IN_MEMORY_BYTES) return inMemory(bytes);
+  if (bytes <= IN_MEMORY_BYTES) {
+    const chunks: Buffer[] = [];
+    return { add: async (chunk) => chunks.push(chunk), read: () => chunks, release: async () => chunks.splice(0) };
+  }
   const path = join(tmpdir(), `perdure-part-${randomUUID()}`);
   const file = await open(path, 'ax+', 0o600);
   await rm(path);
